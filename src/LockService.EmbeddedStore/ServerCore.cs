@@ -209,10 +209,6 @@ internal sealed class ServerCore : IDisposable
                 return _reads.Multi(ref reader, caller, _body);
             case OpCode.GetAcl:
                 return _reads.GetAcl(ref reader, caller, _body);
-            case OpCode.GetAllChildrenNumber:
-                return _reads.CountDescendants(ref reader, caller, _body);
-            case OpCode.GetEphemerals:
-                return _reads.GetEphemerals(ref reader, caller, _body);
             case OpCode.Sync:
                 // A single server is never behind, so sync has nothing to wait for.
                 _body.WriteString(reader.ReadString());
@@ -225,8 +221,6 @@ internal sealed class ServerCore : IDisposable
                 return _watchRequests.Restore(ref reader, caller, withPersistent: op == OpCode.SetWatches2);
             case OpCode.SetAcl:
                 return ExecuteWrite(WriteRequest.Read(op, ref reader), caller);
-            case OpCode.WhoAmI:
-                return IdentityHandler.WhoAmI(caller, _body);
             case OpCode.Auth:
                 return IdentityHandler.Authenticate(ref reader, caller, _options.SuperDigest);
             case OpCode.Sasl:

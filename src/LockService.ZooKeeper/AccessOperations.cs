@@ -2,12 +2,7 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>An identity that the server has associated with a connection.</summary>
-/// <param name="Scheme">The authentication scheme: <c>ip</c> (every connection has one), <c>digest</c>, <c>sasl</c> or <c>x509</c>.</param>
-/// <param name="User">The user name or address. Never contains a password.</param>
-public readonly record struct ClientIdentity(string Scheme, string User);
-
-/// <summary>Operations on access control lists (ACLs) and identities. ACLs are not inherited: each znode has its own.</summary>
+/// <summary>Operations on access control lists (ACLs). ACLs are not inherited: each znode has its own.</summary>
 public static class AccessOperations
 {
     /// <summary>
@@ -50,15 +45,5 @@ public static class AccessOperations
             path,
             cancellationToken
         );
-    }
-
-    /// <summary>Returns the identities of the current connection. Requires ZooKeeper 3.7; older servers close the connection.</summary>
-    public static Task<IReadOnlyList<ClientIdentity>> WhoAmIAsync(
-        this ZooKeeperClient client,
-        CancellationToken cancellationToken = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        return client.Send<WhoAmIMessage, IReadOnlyList<ClientIdentity>>(default, null, cancellationToken);
     }
 }

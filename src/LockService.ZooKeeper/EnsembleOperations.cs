@@ -15,15 +15,8 @@ public static class EnsembleOperations
     /// <summary>The znode that holds the configuration. The chroot does not apply to this path.</summary>
     public const string ConfigPath = "/zookeeper/config";
 
-    /// <summary>Reads the configuration from the connected server, whose copy may be stale.</summary>
+    /// <summary>Reads the configuration from the connected server, whose copy may be stale, and sets a one-shot watch on it.</summary>
     /// <returns>The configuration as UTF-8 text, or null on servers before 3.5.</returns>
-    public static Task<NodeData?> GetConfigAsync(this ZooKeeperClient client, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        return client.Send<GetDataMessage, NodeData?>(new GetDataMessage(ConfigPath), ConfigPath, cancellationToken);
-    }
-
-    /// <summary>Like <see cref="GetConfigAsync"/>, and also sets a one-shot watch on the configuration.</summary>
     public static Task<Watched<NodeData>?> WatchConfigAsync(this ZooKeeperClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -86,28 +79,7 @@ public static class EnsembleOperations
         ArgumentNullException.ThrowIfNull(leaving);
         string? join = joining.Count == 0 ? null : string.Join(',', joining);
         string? leave = leaving.Count == 0 ? null : string.Join(',', leaving);
-        return Send(client, new ReconfigMessage(join, leave, null, configId), cancellationToken);
-    }
-
-    /// <summary>Replaces the ensemble's entire membership. Errors are the same as for <see cref="ReconfigureAsync"/>.</summary>
-    /// <param name="client">
-    /// The client that sends the request. It needs <see cref="Permissions.Write"/> on <see cref="ConfigPath"/>.
-    /// </param>
-    /// <param name="members">The configuration lines of all servers in the new ensemble.</param>
-    /// <param name="configId">The expected <c>version</c> of the current configuration, or -1 for any.</param>
-    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on <see cref="ZooKeeperClient"/>.</param>
-    /// <returns>The new configuration.</returns>
-    public static Task<NodeData> ReplaceServersAsync(
-        this ZooKeeperClient client,
-        IReadOnlyCollection<string> members,
-        long configId = -1,
-        CancellationToken cancellationToken = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        ArgumentNullException.ThrowIfNull(members);
-        ArgumentOutOfRangeException.ThrowIfZero(members.Count, nameof(members));
-        return Send(client, new ReconfigMessage(null, null, string.Join(',', members), configId), cancellationToken);
+        return client.Send<ReconfigMessage, NodeData>(new ReconfigMessage(join, leave, configId), ConfigPath, cancellationToken);
     }
 
     private static string[] LinesOf(NodeData config) =>
@@ -143,7 +115,4 @@ public static class EnsembleOperations
             ? new ServerName(host, listed)
             : null;
     }
-
-    private static Task<NodeData> Send(ZooKeeperClient client, ReconfigMessage message, CancellationToken cancellationToken) =>
-        client.Send<ReconfigMessage, NodeData>(message, ConfigPath, cancellationToken);
 }

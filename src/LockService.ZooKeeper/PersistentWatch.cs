@@ -3,22 +3,10 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>The changes that a persistent watch reports. The values are the addWatch modes of the wire protocol.</summary>
-public enum WatchScope
-{
-    /// <summary>Creation, deletion and data changes of the znode, and changes to its list of children.</summary>
-    Node = 0,
-
-    /// <summary>
-    /// Creation, deletion and data changes of the znode and all its descendants, each reported with the affected path.
-    /// <see cref="WatchEventType.NodeChildrenChanged"/> is never reported, because each child's own event already conveys it.
-    /// </summary>
-    Subtree = 1,
-}
-
 /// <summary>
-/// A watch that keeps reporting events until it is removed (ZooKeeper 3.6 and later). Read it with <c>await foreach</c> from a single
-/// consumer. Each change is reported once, in order.
+/// A recursive watch that reports the creation, deletion and data changes of a znode and all its descendants until it is removed. Read it
+/// with <c>await foreach</c> from a single consumer. Each change is reported once, in order, with the affected path.
+/// <see cref="WatchEventType.NodeChildrenChanged"/> is never reported, because each child's own event already conveys it.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -40,14 +28,12 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
 
     internal PersistentWatch(
         string path,
-        WatchScope scope,
         int bufferSize,
         Chroot chroot,
         Func<PersistentWatch, CancellationToken, Task> remove
     )
     {
         Path = path;
-        Scope = scope;
         _chroot = chroot;
         _remove = remove;
         _events = Channel.CreateBounded<WatchEvent>(new BoundedChannelOptions(bufferSize) { SingleWriter = true });
@@ -55,9 +41,6 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
 
     /// <summary>The watched path, without the chroot.</summary>
     public string Path { get; }
-
-    /// <summary>Whether the watch covers one znode or its whole subtree.</summary>
-    public WatchScope Scope { get; }
 
     /// <summary>
     /// Whether the server has confirmed the request that added this watch. Until then, the watch receives no events. Accessed only by the

@@ -60,13 +60,4 @@ public static class ReadOperations
         ArgumentNullException.ThrowIfNull(client);
         return ReadBytes + Encoding.UTF8.GetByteCount(client.Options.Servers.Chroot) + Encoding.UTF8.GetByteCount(path);
     }
-
-    /// <summary>Counts a znode's descendants. This is expensive: the server scans its entire tree, which delays other requests.</summary>
-    /// <returns>The number of descendants, or null if the znode does not exist.</returns>
-    public static Task<int?> CountDescendantsAsync(this ZooKeeperClient client, string path, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        NodePath.ThrowIfInvalid(path);
-        return client.Send<CountDescendantsMessage, int?>(new CountDescendantsMessage(client.ServerPath(path)), path, cancellationToken);
-    }
 }

@@ -47,7 +47,6 @@ public sealed class Watch : IDisposable
 {
     private readonly TaskCompletionSource<WatchEvent> _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Action<Watch>? _release;
-    private Func<CancellationToken, Task>? _remove;
 
     internal Watch(string path) => Path = path;
 
@@ -63,17 +62,7 @@ public sealed class Watch : IDisposable
     /// <summary>Removes the watch from this client without contacting the server, which keeps it until the znode next changes.</summary>
     public void Dispose() => Interlocked.Exchange(ref _release, null)?.Invoke(this);
 
-    /// <summary>
-    /// Removes the watch from this client, and also from the server unless another watch of this client on the same path still needs the
-    /// server's notification. Does nothing if the watch has fired. If the request fails or is cancelled, the effect is the same as
-    /// <see cref="Dispose"/>.
-    /// </summary>
-    /// <exception cref="ZooKeeperException">The request failed. There is no need to retry it.</exception>
-    public Task RemoveAsync(CancellationToken cancellationToken = default) => _remove?.Invoke(cancellationToken) ?? Task.CompletedTask;
-
     internal void OnDispose(Action<Watch> release) => _release = release;
-
-    internal void OnRemove(Func<CancellationToken, Task> remove) => _remove = remove;
 
     internal void Complete(WatchEventType type) => _changed.TrySetResult(new WatchEvent(type, Path));
 }

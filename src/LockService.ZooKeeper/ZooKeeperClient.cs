@@ -251,6 +251,24 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         return read.Value is null ? null : new Watched<NodeChildren>(read.Value, read.Watch);
     }
 
+    /// <summary>Adds a persistent watch on a znode and all its descendants. Requires ZooKeeper 3.6; older servers close the connection.</summary>
+    /// <param name="path">An absolute path. The znode need not exist.</param>
+    /// <param name="bufferSize">
+    /// The number of events to buffer for a slow consumer, at least 1. On overflow they are replaced by one
+    /// <see cref="WatchEventType.Gap"/>.
+    /// </param>
+    /// <param name="cancellationToken">Stops waiting for the reply and discards the watch.</param>
+    /// <returns>
+    /// The stream of changes after this call. To maintain a cache, read the state after this call and then apply the events.
+    /// </returns>
+    /// <exception cref="ZooKeeperException">The request failed, and the watch was discarded.</exception>
+    public Task<PersistentWatch> AddWatchAsync(string path, int bufferSize = 1_000, CancellationToken cancellationToken = default)
+    {
+        NodePath.ThrowIfInvalid(path);
+        ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
+        return _watches.AddAsync(path, bufferSize, cancellationToken);
+    }
+
     /// <summary>
     /// Waits until the connected server has caught up with the leader. A later read on this client then sees every write that was
     /// acknowledged to any client before this call. There is one exception: the leader replies to <c>sync</c> without consulting a quorum,
@@ -286,15 +304,6 @@ public sealed class ZooKeeperClient : IAsyncDisposable
 
         // The request starts with its xid and its operation code.
         return (2 * sizeof(int)) + writer.Length;
-    }
-
-    /// <summary>
-    /// Lists this session's ephemeral znodes whose paths start with <paramref name="prefix"/>. The match is by string, not by path segment.
-    /// </summary>
-    public Task<IReadOnlyList<string>> GetEphemeralsAsync(string prefix, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(prefix);
-        return Send<GetEphemeralsMessage, IReadOnlyList<string>>(new GetEphemeralsMessage(_chroot, prefix), prefix, cancellationToken);
     }
 
     /// <summary>

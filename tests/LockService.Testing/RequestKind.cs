@@ -54,16 +54,9 @@ public enum RequestKind
 
     Sasl = 102,
 
-    GetEphemerals = 103,
-
-    /// <summary>The <c>getAllChildrenNumber</c> operation.</summary>
-    CountDescendants = 104,
-
     SetWatches2 = 105,
 
     AddWatch = 106,
-
-    WhoAmI = 107,
 
     CloseSession = -11,
 }

@@ -62,16 +62,7 @@ public abstract class AccessTests(ZooKeeperFixture zookeeper)
         await Refused.WithAsync(ErrorCode.NoAuth, "/closed", client.SetAclAsync("/closed", s_readers, -1));
         await Refused.WithAsync(ErrorCode.NoAuth, "/closed", client.GetDataAsync("/closed"));
         await Refused.WithAsync(ErrorCode.NoAuth, "/closed", client.GetChildrenAsync("/closed"));
-        await Refused.WithAsync(ErrorCode.NoAuth, "/closed", client.CountDescendantsAsync("/closed"));
         await Assert.ThrowsAsync<ArgumentNullException>(() => client.SetAclAsync("/n", [null!], -1));
-    }
-
-    [Fact]
-    public async Task WhoAmI_without_credentials_returns_the_IP_identity()
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-
-        Assert.Equal([new ClientIdentity("ip", "127.0.0.1")], await client.WhoAmIAsync());
     }
 
     public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : AccessTests(zookeeper), IClassFixture<ZooKeeperFixture>;

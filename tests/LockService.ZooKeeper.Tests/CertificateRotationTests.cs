@@ -142,9 +142,10 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         ZooKeeperOptions options = zookeeper.SecureOptions() with { Tls = Tls with { ClientKeyFile = null } };
         await using var client = new ZooKeeperClient(options);
 
-        IReadOnlyList<ClientIdentity> identities = await Eventually.CompletesAsync("the client is served", client.WhoAmIAsync());
+        string path = zookeeper.NewPath();
+        await Eventually.CompletesAsync("the client is served", client.CreateAsync(path, acl: [new Acl(Permissions.All, "x509", "CN=from file")]));
 
-        Assert.Contains(new ClientIdentity("x509", "CN=from file"), identities);
+        Assert.NotNull(await client.GetDataAsync(path));
     }
 
     [Fact]

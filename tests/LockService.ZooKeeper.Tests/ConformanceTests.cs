@@ -74,10 +74,7 @@ public abstract class ConformanceTests
         Assert.Equal("c"u8.ToArray(), (await client.GetDataAsync(node))?.Data.ToArray());
         Assert.Equal(["e"], (await client.GetChildrenAsync(node))?.Names);
         Assert.Equal(2, (await client.GetAclAsync(node))?.Entries.Count);
-        Assert.Equal(2, await client.CountDescendantsAsync(_root));
-        Assert.Equal([$"{node}/e"], await client.GetEphemeralsAsync(_root));
-        Assert.Contains(await client.WhoAmIAsync(), identity => identity.Scheme == "ip");
-        Assert.NotNull(await client.GetConfigAsync());
+        Assert.NotNull(await client.WatchConfigAsync());
         Assert.Equal("b"u8.ToArray(), batch.Data(0)?.Data.ToArray());
         Assert.Equal(["e"], batch.Children(1));
         Assert.Equal(ErrorCode.NoNode, batch.Error(2));
@@ -120,15 +117,13 @@ public abstract class ConformanceTests
     public async Task Every_watch_type_fires_and_can_be_removed()
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
-        string[] nodes = [.. Enumerable.Range(0, 6).Select(i => $"{_root}/n{i}")];
+        string[] nodes = [.. Enumerable.Range(0, 5).Select(i => $"{_root}/n{i}")];
         await Task.WhenAll(nodes[1..].Select(node => client.CreateAsync(node)));
         Watched<Stat?> created = await client.WatchExistsAsync(nodes[0]);
         Watched<NodeData>? data = await client.WatchDataAsync(nodes[1]);
         Watched<NodeChildren>? children = await client.WatchChildrenAsync(nodes[2]);
         Watched<NodeChildren>? deleted = await client.WatchChildrenAsync(nodes[3]);
-        using PersistentWatch node = await client.AddWatchAsync(nodes[4], WatchScope.Node);
-        using PersistentWatch tree = await client.AddWatchAsync(nodes[5], WatchScope.Subtree);
-        await using var ofNode = new EventReader(node);
+        using PersistentWatch tree = await client.AddWatchAsync(nodes[4]);
         await using var ofTree = new EventReader(tree);
 
         await client.CreateAsync(nodes[0]);
@@ -136,24 +131,17 @@ public abstract class ConformanceTests
         await client.CreateAsync($"{nodes[2]}/c");
         await client.DeleteAsync(nodes[3]);
         await client.CreateAsync($"{nodes[4]}/c");
-        await client.SetDataAsync(nodes[4], default, -1);
-        await client.CreateAsync($"{nodes[5]}/c");
-        await client.DeleteAsync($"{nodes[5]}/c");
+        await client.DeleteAsync($"{nodes[4]}/c");
 
         await ReportsAsync(created.Watch, WatchEventType.NodeCreated);
         await ReportsAsync(data!.Watch, WatchEventType.NodeDataChanged);
         await ReportsAsync(children!.Watch, WatchEventType.NodeChildrenChanged);
         await ReportsAsync(deleted!.Watch, WatchEventType.NodeDeleted);
-        await ofNode.ExpectAsync((WatchEventType.NodeChildrenChanged, nodes[4]), (WatchEventType.NodeDataChanged, nodes[4]));
-        await ofTree.ExpectAsync((WatchEventType.NodeCreated, $"{nodes[5]}/c"), (WatchEventType.NodeDeleted, $"{nodes[5]}/c"));
+        await ofTree.ExpectAsync((WatchEventType.NodeCreated, $"{nodes[4]}/c"), (WatchEventType.NodeDeleted, $"{nodes[4]}/c"));
 
-        Watch again = (await client.WatchDataAsync(nodes[1]))!.Watch;
-        Watch childAgain = (await client.WatchChildrenAsync(nodes[2]))!.Watch;
-        Watch absent = (await client.WatchExistsAsync($"{_root}/absent")).Watch;
-        Assert.True(await client.HasWatchAsync(nodes[1], WatcherType.Data));
-        Assert.True(await client.HasWatchAsync(nodes[2], WatcherType.Children));
-        await Task.WhenAll(again.RemoveAsync(), childAgain.RemoveAsync(), absent.RemoveAsync(), node.RemoveAsync(), tree.RemoveAsync());
-        foreach (string path in (string[])[.. nodes, $"{_root}/absent"])
+        Assert.True(await client.HasWatchAsync(nodes[4]));
+        await tree.RemoveAsync();
+        foreach (string path in nodes)
         {
             Assert.False(await client.HasWatchAsync(path), path);
         }

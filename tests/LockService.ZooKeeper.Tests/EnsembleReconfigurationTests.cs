@@ -49,41 +49,12 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
     public async Task Reconfigure_without_permission_fails_with_NoAuth()
     {
         await using var anybody = new ZooKeeperClient(Options(_ensemble.ConnectString));
-        NodeData? before = await anybody.GetConfigAsync();
+        NodeData? before = (await anybody.WatchConfigAsync())?.Value;
 
         Task<NodeData> tried = anybody.ReconfigureAsync([], [1]);
 
         await IsRefusedAsync(ErrorCode.NoAuth, tried);
-        Assert.Equal(Lines(before!), Lines((await anybody.GetConfigAsync())!));
-    }
-
-    [Fact]
-    public async Task Reconfigure_with_a_stale_config_id_fails_with_BadVersion()
-    {
-        await using ZooKeeperClient admin = Admin(_ensemble.ConnectString);
-        NodeData? present = await admin.GetConfigAsync();
-
-        await IsRefusedAsync(ErrorCode.BadVersion, admin.ReplaceServersAsync(Lines(present!), Id(present!) - 1));
-    }
-
-    [Fact]
-    public async Task Concurrent_reconfigure_fails_with_ReconfigInProgress_and_can_be_retried()
-    {
-        ZooKeeperServer leader = await _ensemble.LeaderAsync();
-        await using ZooKeeperClient admin = Admin(leader.ConnectString);
-        string[] members = Lines((await admin.GetConfigAsync())!);
-        List<Task<NodeData>> all = [];
-
-        await Eventually.TrueAsync("two reconfigurations overlap", async () =>
-        {
-            Task<NodeData>[] two = [admin.ReplaceServersAsync(members), admin.ReplaceServersAsync(members)];
-            all.AddRange(two);
-            await Task.WhenAll(two.Select(change => change.ContinueWith(_ => { }, TaskScheduler.Default)));
-            return two.Any(change => change.IsFaulted);
-        });
-
-        await IsRefusedAsync(ErrorCode.ReconfigInProgress, all.Single(change => change.IsFaulted));
-        Assert.Equal(members.Order(), Lines(await admin.ReplaceServersAsync(members)).Order());
+        Assert.Equal(Lines(before!), Lines((await anybody.WatchConfigAsync())!.Value));
     }
 
     private static async Task IsRefusedAsync(ErrorCode code, Task tried)

@@ -21,16 +21,12 @@ internal static class EveryRequest
         RequestKind.GetData,
         RequestKind.GetChildren,
         RequestKind.Sync,
-        RequestKind.GetEphemerals,
         RequestKind.GetAcl,
         RequestKind.SetAcl,
         RequestKind.Reconfig,
-        RequestKind.CheckWatches,
         RequestKind.RemoveWatches,
         RequestKind.MultiRead,
-        RequestKind.CountDescendants,
         RequestKind.AddWatch,
-        RequestKind.WhoAmI,
     ];
 
     /// <summary>The request kinds, as theory data.</summary>
@@ -58,16 +54,12 @@ internal static class EveryRequest
             RequestKind.GetData => client.GetDataAsync($"{parent}/there"),
             RequestKind.GetChildren => client.GetChildrenAsync($"{parent}/there"),
             RequestKind.Sync => client.SyncAsync($"{parent}/there"),
-            RequestKind.GetEphemerals => client.GetEphemeralsAsync("/"),
             RequestKind.GetAcl => client.GetAclAsync($"{parent}/there"),
             RequestKind.SetAcl => client.SetAclAsync($"{parent}/there", Acl.Open, 0),
             RequestKind.Reconfig => client.ReconfigureAsync([], [9]),
-            RequestKind.CheckWatches => client.HasWatchAsync($"{parent}/there"),
             RequestKind.RemoveWatches => RemoveWatchAsync(client, $"{parent}/there"),
             RequestKind.MultiRead => client.ReadAsync(new ReadBatch().GetData($"{parent}/there")),
-            RequestKind.CountDescendants => client.CountDescendantsAsync($"{parent}/there"),
-            RequestKind.AddWatch => client.AddWatchAsync($"{parent}/there", WatchScope.Subtree),
-            RequestKind.WhoAmI => client.WhoAmIAsync(),
+            RequestKind.AddWatch => client.AddWatchAsync($"{parent}/there"),
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 
@@ -98,7 +90,7 @@ internal static class EveryRequest
 
     private static async Task RemoveWatchAsync(ZooKeeperClient client, string path)
     {
-        PersistentWatch watch = await client.AddWatchAsync(path, WatchScope.Node);
+        PersistentWatch watch = await client.AddWatchAsync(path);
         await watch.RemoveAsync();
     }
 }

@@ -109,7 +109,7 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
         RequestKind kind = RequestKind.SetWatches;
         if (persistent)
         {
-            await client.AddWatchAsync("/m", WatchScope.Node);
+            await client.AddWatchAsync("/m");
             kind = RequestKind.SetWatches2;
         }
 

@@ -73,7 +73,7 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
         await using var kazoo = new Kazoo(options.Servers);
         await client.CreateAsync("/n");
         Watched<NodeData>? data = await client.WatchDataAsync("/n");
-        using PersistentWatch subtree = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch subtree = await client.AddWatchAsync("/");
         await using var events = new EventReader(subtree);
         await kazoo.EvaluateAsync("zk.exists('/m', watch=lambda event: seen.append([event.type, event.path]))");
 

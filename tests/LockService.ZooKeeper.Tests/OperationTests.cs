@@ -187,23 +187,6 @@ public abstract class OperationTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_ephemeral_nodes_of_a_session_are_listed_by_prefix_without_the_chroot()
-    {
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
-        await using var client = new ZooKeeperClient(options);
-        await using var other = new ZooKeeperClient(options);
-        await client.CreateAsync("/lock-a", mode: CreateMode.Ephemeral);
-        await client.CreateAsync("/lock-b", mode: CreateMode.Ephemeral);
-        await client.CreateAsync("/x", mode: CreateMode.Ephemeral);
-        await client.CreateAsync("/lock-persistent");
-        await other.CreateAsync("/lock-of-another", mode: CreateMode.Ephemeral);
-
-        Assert.Equal(["/lock-a", "/lock-b"], (await client.GetEphemeralsAsync("/lock-")).Order());
-        Assert.Equal(["/lock-a", "/lock-b", "/x"], (await client.GetEphemeralsAsync("/")).Order());
-        Assert.Empty(await client.GetEphemeralsAsync("/none"));
-    }
-
-    [Fact]
     public async Task Closing_the_session_removes_its_ephemeral_nodes_at_once()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();

@@ -6,36 +6,10 @@ namespace LockService.ZooKeeper.Tests;
 public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task Node_watch_reports_changes_to_the_znode_and_its_child_list()
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
-        await using var events = new EventReader(watch);
-
-        await client.CreateAsync("/n");
-        await client.SetDataAsync("/n", default, -1);
-        await client.CreateAsync("/n/c");
-        await client.SetDataAsync("/n/c", default, -1);
-        await client.DeleteAsync("/n/c");
-        await client.SetAclAsync("/n", Acl.Open, -1);
-        await client.DeleteAsync("/n");
-        await client.CreateAsync("/n");
-
-        await events.ExpectAsync(
-            (WatchEventType.NodeCreated, "/n"),
-            (WatchEventType.NodeDataChanged, "/n"),
-            (WatchEventType.NodeChildrenChanged, "/n"),
-            (WatchEventType.NodeChildrenChanged, "/n"),
-            (WatchEventType.NodeDeleted, "/n"),
-            (WatchEventType.NodeCreated, "/n")
-        );
-    }
-
-    [Fact]
     public async Task Subtree_watch_reports_each_change_once_with_the_affected_path()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Subtree);
+        using PersistentWatch watch = await client.AddWatchAsync("/n");
         await using var events = new EventReader(watch);
 
         await client.CreateAsync("/n");
@@ -61,7 +35,7 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     public async Task Subtree_watch_on_the_root_covers_the_chroot_and_its_descendants()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using PersistentWatch watch = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch watch = await client.AddWatchAsync("/");
         await using var events = new EventReader(watch);
 
         await client.SetDataAsync("/", default, -1);
@@ -75,9 +49,9 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
-        using PersistentWatch above = await client.AddWatchAsync("/", WatchScope.Subtree);
-        using PersistentWatch subtree = await client.AddWatchAsync("/a", WatchScope.Subtree);
-        using PersistentWatch node = await client.AddWatchAsync("/a/b", WatchScope.Node);
+        using PersistentWatch above = await client.AddWatchAsync("/");
+        using PersistentWatch subtree = await client.AddWatchAsync("/a");
+        using PersistentWatch node = await client.AddWatchAsync("/a/b");
 
         await client.CreateAsync("/a/b");
 
@@ -88,16 +62,14 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
         }
     }
 
-    [Theory]
-    [InlineData(WatchScope.Node)]
-    [InlineData(WatchScope.Subtree)]
-    public async Task Reconnect_reports_a_gap_and_then_all_later_changes(WatchScope scope)
+    [Fact]
+    public async Task Reconnect_reports_a_gap_and_then_all_later_changes()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
         await using var client = new ZooKeeperClient(options);
         await client.CreateAsync("/n");
-        using PersistentWatch watch = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch watch = await client.AddWatchAsync("/n");
         await using var events = new EventReader(watch);
         proxy.Refuse();
         await proxy.CutAsync(client);
@@ -128,7 +100,7 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
-        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node, bufferSize: 3);
+        using PersistentWatch watch = await client.AddWatchAsync("/n", bufferSize: 3);
         await using var events = new EventReader(watch);
 
         for (int i = 0; i < 4; i++)
@@ -146,7 +118,7 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     public async Task Watch_reports_SessionEnded_as_its_last_event_when_the_client_is_disposed()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
+        PersistentWatch watch = await client.AddWatchAsync("/n");
         await using var events = new EventReader(watch);
 
         await client.DisposeAsync();
@@ -163,27 +135,11 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         _ = proxy.DropNextReply(RequestKind.AddWatch);
 
-        await Assert.ThrowsAsync<ConnectionLossException>(() => client.AddWatchAsync("/n", WatchScope.Node));
+        await Assert.ThrowsAsync<ConnectionLossException>(() => client.AddWatchAsync("/n"));
         await proxy.CutAsync(client);
         await client.SyncAsync("/");
 
         Assert.False(await client.HasWatchAsync("/n"));
-    }
-
-    [Fact]
-    public async Task Watch_with_a_different_scope_on_the_same_path_is_rejected_until_the_first_watch_is_disposed()
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using PersistentWatch first = await client.AddWatchAsync("/n", WatchScope.Node);
-
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.AddWatchAsync("/n", WatchScope.Subtree));
-
-        first.Dispose();
-        using PersistentWatch second = await client.AddWatchAsync("/n", WatchScope.Subtree);
-        await using var events = new EventReader(second);
-        await client.CreateAsync("/n");
-        await client.CreateAsync("/n/c");
-        await events.ExpectAsync((WatchEventType.NodeCreated, "/n"), (WatchEventType.NodeCreated, "/n/c"));
     }
 
     public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : PersistentWatchTests(zookeeper), IClassFixture<ZooKeeperFixture>;

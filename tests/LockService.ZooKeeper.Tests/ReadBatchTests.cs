@@ -87,20 +87,6 @@ public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
     [Fact]
     public void Invalid_path_is_rejected_before_sending() => Assert.Throws<ArgumentException>(() => new ReadBatch().GetData("/a/"));
 
-    [Fact]
-    public async Task CountDescendants_counts_the_whole_subtree()
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        await client.CreateAsync("/a");
-        await client.CreateAsync("/a/b");
-        await client.CreateAsync("/a/b/c");
-        await client.CreateAsync("/ab");
-
-        Assert.Equal(2, await client.CountDescendantsAsync("/a"));
-        Assert.Equal(0, await client.CountDescendantsAsync("/ab"));
-        Assert.Null(await client.CountDescendantsAsync("/no"));
-    }
-
     public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : ReadBatchTests(zookeeper), IClassFixture<ZooKeeperFixture>;
 
     [Collection(SharedZooKeeper.Name)]

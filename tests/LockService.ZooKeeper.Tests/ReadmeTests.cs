@@ -113,7 +113,7 @@ public abstract class ReadmeTests(ZooKeeperFixture zookeeper)
         {
             async Task<HashSet<string>> ListAsync() => [.. (await client.GetChildrenAsync("/jobs"))!.Names.Select(name => $"/jobs/{name}")];
 
-            using PersistentWatch watch = await client.AddWatchAsync("/jobs", WatchScope.Subtree);
+            using PersistentWatch watch = await client.AddWatchAsync("/jobs");
             HashSet<string> jobs = await ListAsync();
             await foreach (WatchEvent change in watch)
             {

@@ -55,18 +55,15 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
 
         NodeData joined = await client.ReconfigureAsync([observer], [], Id(before!.Value));
         WatchEvent seen = await Eventually.CompletesAsync("the watch reports the change", before.Watch.Changed);
-        NodeData? read = await client.GetConfigAsync();
+        NodeData? read = (await client.WatchConfigAsync())?.Value;
         await Refused.WithAsync(ErrorCode.BadVersion, EnsembleOperations.ConfigPath, client.ReconfigureAsync([], [2], Id(before.Value)));
         NodeData left = await client.ReconfigureAsync([], [2], Id(joined));
-        string self = Line(left, "server.1");
-        NodeData replaced = await client.ReplaceServersAsync([self, observer]);
 
         Assert.Contains(observer, Text(joined), StringComparison.Ordinal);
         Assert.Equal(new WatchEvent(WatchEventType.NodeDataChanged, EnsembleOperations.ConfigPath), seen);
         Assert.Equal(Text(joined), Text(read!));
         Assert.True(Id(joined) > Id(before.Value));
         Assert.DoesNotContain("server.2", Text(left), StringComparison.Ordinal);
-        Assert.Equal(observer, Line(replaced, "server.2"));
     }
 
     [Fact]
@@ -77,7 +74,6 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
 
         await Refused.WithAsync(ErrorCode.NewConfigNoQuorum, EnsembleOperations.ConfigPath, client.ReconfigureAsync([voter], []));
         await Refused.WithAsync(ErrorCode.BadArguments, EnsembleOperations.ConfigPath, client.ReconfigureAsync(["nonsense"], []));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => client.ReplaceServersAsync([]));
     }
 
     [Theory]
@@ -113,9 +109,6 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
         Assert.Equal(expected, EnsembleOperations.IsDynamic(new NodeData(Encoding.UTF8.GetBytes(config), default)));
 
     private static string Text(NodeData config) => Encoding.UTF8.GetString(config.Data.Span);
-
-    private static string Line(NodeData config, string name) =>
-        Text(config).Split('\n').Single(line => line.StartsWith(name + "=", StringComparison.Ordinal));
 
     private static long Id(NodeData config) =>
         long.Parse(Version().Match(Text(config)).Groups[1].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture);

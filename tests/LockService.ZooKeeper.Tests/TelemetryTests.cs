@@ -59,7 +59,7 @@ public sealed class TelemetryTests(ZooKeeperFixture zookeeper)
         Assert.Equal(0, Observe("zookeeper.client.watches"));
 
         await client.WatchExistsAsync("/missing");
-        using PersistentWatch persistent = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch persistent = await client.AddWatchAsync("/");
         proxy.Stall(ProxyDirections.ToServer);
         Task<Stat?> stalled = client.ExistsAsync("/");
         await Eventually.TrueAsync("the request is in flight", () => Observe("zookeeper.client.requests.in_flight") == 1);

@@ -41,7 +41,6 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         );
 
         Assert.NotNull(await client.GetDataAsync(path));
-        Assert.Contains(new ClientIdentity("x509", "CN=tester"), await client.WhoAmIAsync());
         RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => nobody.GetDataAsync(path));
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
     }

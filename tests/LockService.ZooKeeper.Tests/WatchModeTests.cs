@@ -10,16 +10,14 @@ namespace LockService.ZooKeeper.Tests;
 public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
-    [InlineData(WatchScope.Node, false)]
-    [InlineData(WatchScope.Node, true)]
-    [InlineData(WatchScope.Subtree, false)]
-    [InlineData(WatchScope.Subtree, true)]
-    public async Task One_shot_watches_set_after_a_persistent_watch_do_not_replace_it(WatchScope scope, bool reconnect)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task One_shot_watches_set_after_a_persistent_watch_do_not_replace_it(bool reconnect)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.CreateAsync("/n");
-        using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch persistent = await client.AddWatchAsync("/n");
         await using var events = new EventReader(persistent);
         Watch data = (await client.WatchDataAsync("/n"))!.Watch;
         Watch exists = (await client.WatchExistsAsync("/n")).Watch;
@@ -41,22 +39,20 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
         await AssertFires(WatchEventType.NodeDataChanged, exists);
         await AssertFires(WatchEventType.NodeChildrenChanged, children);
         await AssertFires(WatchEventType.NodeCreated, missing);
-        await ExpectAllAsync(events, scope);
+        await ExpectAllAsync(events);
     }
 
     [Theory]
-    [InlineData(WatchScope.Node, false)]
-    [InlineData(WatchScope.Node, true)]
-    [InlineData(WatchScope.Subtree, false)]
-    [InlineData(WatchScope.Subtree, true)]
-    public async Task One_shot_watches_set_before_a_persistent_watch_still_fire(WatchScope scope, bool reconnect)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task One_shot_watches_set_before_a_persistent_watch_still_fire(bool reconnect)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.CreateAsync("/n");
         Watch data = (await client.WatchDataAsync("/n"))!.Watch;
         Watch children = (await client.WatchChildrenAsync("/n"))!.Watch;
-        using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch persistent = await client.AddWatchAsync("/n");
         await using var events = new EventReader(persistent);
         if (reconnect)
         {
@@ -72,7 +68,7 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
 
         await AssertFires(WatchEventType.NodeDataChanged, data);
         await AssertFires(WatchEventType.NodeChildrenChanged, children);
-        await ExpectAllAsync(events, scope);
+        await ExpectAllAsync(events);
     }
 
     [Fact]
@@ -83,7 +79,7 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
         await client.CreateAsync("/n");
         _ = proxy.RewriteNextReply(Throttled, RequestKind.AddWatch);
         proxy.Stall(ProxyDirections.ToClient);
-        Task<PersistentWatch> refused = client.AddWatchAsync("/n", WatchScope.Node);
+        Task<PersistentWatch> refused = client.AddWatchAsync("/n");
         Task<Watched<NodeData>?> read = client.WatchDataAsync("/n");
         await Eventually.TrueAsync("both requests were sent", () => proxy.Requests.Any(request => request.Kind == RequestKind.GetData));
         proxy.Resume();
@@ -98,7 +94,7 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.CreateAsync("/n");
-        PersistentWatch persistent = await client.AddWatchAsync("/n", WatchScope.Node);
+        PersistentWatch persistent = await client.AddWatchAsync("/n");
         proxy.Stall(ProxyDirections.ToClient);
         Task<Watched<NodeData>?> read = client.WatchDataAsync("/n");
         Task removed = persistent.RemoveAsync();
@@ -113,16 +109,8 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
 
     private static byte[] Throttled(byte[] reply) => [.. reply[..12], 0xff, 0xff, 0xff, 0x81];
 
-    private static Task ExpectAllAsync(EventReader events, WatchScope scope) =>
-        scope == WatchScope.Node
-            ? events.ExpectAsync(
-                (WatchEventType.NodeDataChanged, "/n"),
-                (WatchEventType.NodeChildrenChanged, "/n"),
-                (WatchEventType.NodeDataChanged, "/n"),
-                (WatchEventType.NodeChildrenChanged, "/n"),
-                (WatchEventType.NodeDeleted, "/n")
-            )
-            : events.ExpectAsync(
+    private static Task ExpectAllAsync(EventReader events) =>
+        events.ExpectAsync(
                 (WatchEventType.NodeDataChanged, "/n"),
                 (WatchEventType.NodeCreated, "/n/c"),
                 (WatchEventType.NodeDataChanged, "/n"),

@@ -90,31 +90,28 @@ public abstract class WatchReconnectTests(ZooKeeperFixture zookeeper)
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         string[] names = [.. Enumerable.Range(0, each).Select(i => new string('x', 500) + i)];
-        string[] kinds = ["/missing", "/data", "/child", "/node", "/tree"];
+        string[] kinds = ["/missing", "/data", "/child", "/tree"];
         await Task.WhenAll(kinds.Select(kind => client.CreateAsync(kind)));
         await Task.WhenAll(kinds[1..].SelectMany(kind => names.Select(name => client.CreateAsync($"{kind}/{name}"))));
         Watched<Stat?>[] missing = await Task.WhenAll(names.Select(name => client.WatchExistsAsync($"/missing/{name}")));
         Watched<NodeData>?[] data = await Task.WhenAll(names.Select(name => client.WatchDataAsync($"/data/{name}")));
         Watched<NodeChildren>?[] child = await Task.WhenAll(names.Select(name => client.WatchChildrenAsync($"/child/{name}")));
-        PersistentWatch[] node = await Task.WhenAll(names.Select(name => client.AddWatchAsync($"/node/{name}", WatchScope.Node)));
-        PersistentWatch[] tree = await Task.WhenAll(names.Select(name => client.AddWatchAsync($"/tree/{name}", WatchScope.Subtree)));
+        PersistentWatch[] tree = await Task.WhenAll(names.Select(name => client.AddWatchAsync($"/tree/{name}")));
 
         await proxy.CutAsync(client);
         await client.SyncAsync("/");
         await Task.WhenAll(names.Select(name => client.CreateAsync($"/missing/{name}")));
         await Task.WhenAll(names.Select(name => client.SetDataAsync($"/data/{name}", default, -1)));
         await Task.WhenAll(names.Select(name => client.CreateAsync($"/child/{name}/c")));
-        await Task.WhenAll(names.Select(name => client.SetDataAsync($"/node/{name}", default, -1)));
         await Task.WhenAll(names.Select(name => client.CreateAsync($"/tree/{name}/c")));
 
         await Task.WhenAll(missing.Select(watched => AssertReports(WatchEventType.NodeCreated, watched.Watch)));
         await Task.WhenAll(data.Select(watched => AssertReports(WatchEventType.NodeDataChanged, watched!.Watch)));
         await Task.WhenAll(child.Select(watched => AssertReports(WatchEventType.NodeChildrenChanged, watched!.Watch)));
-        await Task.WhenAll(node.Select(watch => AssertReportsAfterTheGap(watch, WatchEventType.NodeDataChanged, watch.Path)));
         await Task.WhenAll(tree.Select(watch => AssertReportsAfterTheGap(watch, WatchEventType.NodeCreated, $"{watch.Path}/c")));
         ProxiedRequest[] again = [.. proxy.Requests.Where(request => request.Connection == 2)];
         ProxiedRequest[] batches = [.. again.Where(request => request.Kind == RequestKind.SetWatches2)];
-        Assert.InRange(batches.Length, 12, 24);
+        Assert.InRange(batches.Length, 10, 20);
         Assert.All(batches, batch => Assert.InRange(batch.Bytes, 1, 128 * 1024));
         Assert.Equal(batches, again.Take(batches.Length));
     }

@@ -7,7 +7,4 @@ internal sealed record Identity(string Scheme, string Id)
 {
     /// <summary>The super user, who has all permissions on all znodes.</summary>
     internal static readonly Identity Super = new("super", "");
-
-    /// <summary>The id without the password hash, safe to return to a client.</summary>
-    internal string Name => Scheme == AccessRules.Digest ? Id[..Id.IndexOf(':', StringComparison.Ordinal)] : Id;
 }

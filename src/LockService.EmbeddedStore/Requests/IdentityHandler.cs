@@ -5,7 +5,7 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.EmbeddedStore.Requests;
 
-/// <summary>Handles the <c>auth</c> and <c>whoAmI</c> requests.</summary>
+/// <summary>Handles the <c>auth</c> request.</summary>
 internal static class IdentityHandler
 {
     // auth: int type, ustring scheme, buffer auth
@@ -24,19 +24,6 @@ internal static class IdentityHandler
         if (!caller.Identities.Contains(identity))
         {
             caller.Identities.AddRange(identity.Id == superDigest ? [Identity.Super, identity] : [identity]);
-        }
-
-        return ErrorCode.Ok;
-    }
-
-    // whoAmI: no body; reply: vector<ClientInfo>, each ustring authScheme, ustring user
-    internal static ErrorCode WhoAmI(ClientConnection caller, JuteWriter reply)
-    {
-        reply.WriteInt(caller.Identities.Count);
-        foreach (Identity identity in caller.Identities)
-        {
-            reply.WriteString(identity.Scheme);
-            reply.WriteString(identity.Name);
         }
 
         return ErrorCode.Ok;

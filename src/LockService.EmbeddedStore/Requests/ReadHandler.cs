@@ -109,33 +109,6 @@ internal sealed class ReadHandler(DataTree tree, WatchRegistry watches)
         return error;
     }
 
-    // getAllChildrenNumber: ustring path; reply: int descendants
-    internal ErrorCode CountDescendants(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
-    {
-        ErrorCode error = Find(reader.ReadPath(), Permissions.Read, caller, out TreeNode? node);
-        if (error == ErrorCode.Ok)
-        {
-            reply.WriteInt(node!.Subtree().Count() - 1);
-        }
-
-        return error;
-    }
-
-    // getEphemerals: ustring prefix, blank for all; reply: vector<ustring> paths of this session's ephemeral znodes
-    internal ErrorCode GetEphemerals(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
-    {
-        string prefix = reader.ReadString();
-        // A blank prefix or "/" matches all paths. Spaces and control characters are ignored in this test, because ZooKeeper trims the
-        // prefix with Java's String.trim, which removes both.
-        bool all = string.Concat(prefix.Where(c => c > ' ')) is "" or "/";
-        reply.WriteStrings([
-            .. tree.EphemeralsOf(caller.Session!.Id)
-                .Select(node => node.Path)
-                .Where(path => all || path.StartsWith(prefix, StringComparison.Ordinal)),
-        ]);
-        return ErrorCode.Ok;
-    }
-
     // multiRead: per operation, a MultiHeader and a getChildren or getData request; reply: per operation, a MultiHeader and the result, or
     // type -1 and int error. The watch flags are ignored.
     internal ErrorCode Multi(ref JuteReader reader, ClientConnection caller, JuteWriter reply)

@@ -10,33 +10,33 @@ namespace LockService.EmbeddedStore.Requests;
 /// <summary>Handles the requests that add, check, remove or restore watches. The comments give each request's wire format.</summary>
 internal sealed class WatchHandler(DataTree tree, WatchRegistry watches)
 {
-    // addWatch: ustring path, int mode; reply: int 0
+    // addWatch: ustring path, int mode (0 persistent, 1 persistent recursive); reply: int 0
     internal ErrorCode Add(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
     {
         string path = reader.ReadPath();
-        var scope = (WatchScope)reader.ReadInt();
-        if (!Enum.IsDefined(scope))
+        int mode = reader.ReadInt();
+        if (mode is not (0 or 1))
         {
             return ErrorCode.MarshallingError;
         }
 
-        watches.AddPersistent(path, caller, scope == WatchScope.Subtree);
+        watches.AddPersistent(path, caller, recursive: mode == 1);
         reply.WriteInt(0);
         return ErrorCode.Ok;
     }
 
-    // checkWatches, removeWatches: ustring path, int watcherType
+    // checkWatches, removeWatches: ustring path, int watcherType (1 children, 2 data, 3 any, 4 persistent, 5 persistent recursive)
     internal ErrorCode Check(ref JuteReader reader, ClientConnection caller, bool remove)
     {
         string path = reader.ReadPath();
         int type = reader.ReadInt();
         (WatchModes data, WatchModes children)? modes = type switch
         {
-            (int)WatcherType.Children => (WatchModes.None, WatchModes.Once),
-            (int)WatcherType.Data => (WatchModes.Once, WatchModes.None),
-            (int)WatcherType.Any => (WatchModes.Any, WatchModes.Any),
-            (int)WatcherType.Persistent => (WatchModes.Persistent, WatchModes.Persistent),
-            (int)WatcherType.PersistentRecursive => (WatchModes.Recursive, WatchModes.None),
+            1 => (WatchModes.None, WatchModes.Once),
+            2 => (WatchModes.Once, WatchModes.None),
+            3 => (WatchModes.Any, WatchModes.Any),
+            4 => (WatchModes.Persistent, WatchModes.Persistent),
+            5 => (WatchModes.Recursive, WatchModes.None),
             _ => null,
         };
         if (modes is not { } wanted)

@@ -145,7 +145,7 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     private async Task RunAsync(SessionManager sessions, BatchedReads reads, CancellationToken stop)
     {
         ZooKeeperClient client = await sessions.ConnectedAsync(stop);
-        using PersistentWatch watch = await client.AddWatchAsync(directory, WatchScope.Subtree, cancellationToken: stop);
+        using PersistentWatch watch = await client.AddWatchAsync(directory, cancellationToken: stop);
         DirectoryListing? listing = await reads.ListAsync(client, directory, latest: true, stop);
         Reset(await ReadAsync(client, reads, ["", .. listing?.Names ?? []]));
         if (!_live.TrySetResult())

@@ -102,7 +102,7 @@ internal sealed class TurnTaking : IAsyncDisposable
     private async Task WatchAsync(CancellationToken stop)
     {
         ZooKeeperClient client = await _sessions.ConnectedAsync(stop);
-        using PersistentWatch watch = await client.AddWatchAsync(_directory, WatchScope.Subtree, cancellationToken: stop);
+        using PersistentWatch watch = await client.AddWatchAsync(_directory, cancellationToken: stop);
         await foreach (WatchEvent report in watch.WithCancellation(stop))
         {
             if (report.Type is WatchEventType.Gap or WatchEventType.SessionEnded)

@@ -26,11 +26,8 @@ internal enum OpCode
     Auth = 100,
     SetWatches = 101,
     Sasl = 102,
-    GetEphemerals = 103,
-    GetAllChildrenNumber = 104,
     SetWatches2 = 105,
     AddWatch = 106,
-    WhoAmI = 107,
     CloseSession = -11,
     Error = -1,
 }

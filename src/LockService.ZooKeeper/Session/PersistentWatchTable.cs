@@ -7,20 +7,17 @@ namespace LockService.ZooKeeper.Session;
 /// rely on its notifications (see the remarks). Thread-safe.
 /// </summary>
 /// <remarks>
-/// Servers 3.6 to 3.8 keep only one watch mode (one-shot, persistent or recursive) per path and connection, and a later watch replaces the
-/// earlier mode (ZOOKEEPER-4466). All persistent watches on a path must therefore have the same scope. For the same reason, a read does not
-/// ask the server for a one-shot watch if a persistent registration reports the same events. The client fires the one-shot watch from that
-/// registration's notifications instead.
+/// Servers 3.6 to 3.8 keep only one watch mode (one-shot or persistent) per path and connection, and a later watch replaces the
+/// earlier mode (ZOOKEEPER-4466). So a read does not ask the server for a one-shot watch if a persistent registration reports the same
+/// events. The client fires the one-shot watch from that registration's notifications instead.
 /// </remarks>
 internal sealed class PersistentWatchTable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<PersistentWatch>> _wanted = [];
-    private readonly Dictionary<string, WatchScope> _registered = [];
-    private int _recursive;
+    private readonly HashSet<string> _registered = [];
 
     /// <summary>Adds a watch. It receives no events until the server has confirmed it.</summary>
-    /// <exception cref="InvalidOperationException">The path already has a watch with a different scope.</exception>
     internal void Add(string serverPath, PersistentWatch watch)
     {
         lock (_gate)
@@ -29,15 +26,8 @@ internal sealed class PersistentWatchTable
             {
                 _wanted.Add(serverPath, watches = []);
             }
-            else if (watches[0].Scope != watch.Scope)
-            {
-                throw new InvalidOperationException(
-                    $"'{watch.Path}' has a watch of scope {watches[0].Scope}; servers before 3.9 keep one scope for each path of a client."
-                );
-            }
 
             watches.Add(watch);
-            _recursive += watch.Scope == WatchScope.Subtree ? 1 : 0;
         }
     }
 
@@ -51,7 +41,6 @@ internal sealed class PersistentWatchTable
                 return false;
             }
 
-            _recursive -= watch.Scope == WatchScope.Subtree ? 1 : 0;
             if (watches.Count == 0)
             {
                 _wanted.Remove(serverPath);
@@ -69,23 +58,20 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>
-    /// The scope of the persistent watch that the server will hold on the path once it has executed all requests sent so far, or null if it
-    /// will hold none.
-    /// </summary>
-    internal WatchScope? Registered(string serverPath)
+    /// <summary>Whether the server will hold a persistent watch on the path once it has executed all requests sent so far.</summary>
+    internal bool IsRegistered(string serverPath)
     {
         lock (_gate)
         {
-            return _registered.TryGetValue(serverPath, out WatchScope scope) ? scope : null;
+            return _registered.Contains(serverPath);
         }
     }
 
-    internal void NoteRegistered(string serverPath, WatchScope scope)
+    internal void NoteRegistered(string serverPath)
     {
         lock (_gate)
         {
-            _registered[serverPath] = scope;
+            _registered.Add(serverPath);
         }
     }
 
@@ -114,40 +100,39 @@ internal sealed class PersistentWatchTable
     }
 
     /// <summary>
-    /// Called for a new connection, on which the server holds no watches yet. Returns the path and scope of the persistent watches to
+    /// Called for a new connection, on which the server holds no watches yet. Returns the paths of the persistent watches to
     /// restore, and records exactly those as registered.
     /// </summary>
-    internal (string Path, WatchScope Scope)[] Reconnect()
+    internal HashSet<string> Reconnect()
     {
         lock (_gate)
         {
             _registered.Clear();
-            foreach ((string path, List<PersistentWatch> watches) in _wanted)
-            {
-                _registered.Add(path, watches[0].Scope);
-            }
-
-            return [.. _registered.Select(entry => (entry.Key, entry.Value))];
+            _registered.UnionWith(_wanted.Keys);
+            return [.. _registered];
         }
     }
 
     /// <summary>
-    /// Returns the active watches that should receive an event: watches on the path itself, and recursive watches on its ancestors.
+    /// Returns the active watches on the path and its ancestors. They never report NodeChildrenChanged. If the server sends that event for
+    /// a znode in the subtree, the event is meant for a one-shot watch of this client on that znode.
     /// </summary>
     internal PersistentWatch[] Matching(WatchEventType type, string serverPath)
     {
         lock (_gate)
         {
-            if (_wanted.Count == 0)
+            if (_wanted.Count == 0 || type == WatchEventType.NodeChildrenChanged)
             {
                 return [];
             }
 
             List<PersistentWatch> matching = [];
-            AddMatching(matching, type, serverPath, WatchScope.Node);
-            for (string? path = serverPath; _recursive > 0 && path is not null; path = ParentOf(path))
+            for (string? path = serverPath; path is not null; path = ParentOf(path))
             {
-                AddMatching(matching, type, path, WatchScope.Subtree);
+                if (_wanted.TryGetValue(path, out List<PersistentWatch>? watches))
+                {
+                    matching.AddRange(watches.Where(watch => watch.IsActive));
+                }
             }
 
             return [.. matching];
@@ -159,22 +144,6 @@ internal sealed class PersistentWatchTable
         lock (_gate)
         {
             return [.. _wanted.Values.SelectMany(watches => watches)];
-        }
-    }
-
-    /// <summary>
-    /// Adds the matching watches on one path to <paramref name="matching"/>. A recursive watch never reports NodeChildrenChanged. If the
-    /// server sends that event for a znode in the subtree, the event is meant for another watch of this client on that znode.
-    /// </summary>
-    private void AddMatching(List<PersistentWatch> matching, WatchEventType type, string path, WatchScope scope)
-    {
-        if (
-            _wanted.TryGetValue(path, out List<PersistentWatch>? watches)
-            && watches[0].Scope == scope
-            && !(scope == WatchScope.Subtree && type == WatchEventType.NodeChildrenChanged)
-        )
-        {
-            matching.AddRange(watches.Where(watch => watch.IsActive));
         }
     }
 

@@ -26,7 +26,7 @@ internal abstract class WatchChange
 }
 
 /// <summary>A read that sets a one-shot watch.</summary>
-internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, string serverPath, Watch watch) : WatchChange
+internal sealed class OneShotWatching(WatchTable table, WatchKind asked, string serverPath, Watch watch) : WatchChange
 {
     private bool _asks;
 
@@ -34,7 +34,7 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
     /// Decides, as the read is encoded, whether to set its watch flag. The flag is not set if the server already holds a persistent watch
     /// on the path that reports the same events. See the remarks on <see cref="PersistentWatchTable"/> for the reason.
     /// </summary>
-    internal bool Asks() => _asks = requests.Table.NeedsWatchFlag(asked, serverPath);
+    internal bool Asks() => _asks = table.NeedsWatchFlag(asked, serverPath);
 
     internal override void Done(WatchKind? kept)
     {
@@ -43,15 +43,14 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
             return;
         }
 
-        requests.Table.Add(kind, serverPath, watch);
-        watch.OnRemove(cancellationToken => requests.RemoveAsync(kind, serverPath, watch, cancellationToken));
+        table.Add(kind, serverPath, watch);
 
         // The read was sent without its watch flag, because a persistent watch on the path was expected to report the changes. That
         // persistent watch was rejected or removed while the read was in flight, so the server will not report them. Fire the path's
         // one-shot watches now, so that their callers read again instead of waiting forever.
-        if (!_asks && requests.Table.NeedsWatchFlag(kind, serverPath))
+        if (!_asks && table.NeedsWatchFlag(kind, serverPath))
         {
-            requests.Table.Wake(serverPath, WatcherType.Any);
+            table.Wake(serverPath);
         }
     }
 
@@ -61,7 +60,7 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
 /// <summary>A request that adds a persistent watch.</summary>
 internal sealed class PersistentWatching(WatchTable table, string serverPath, PersistentWatch watch) : WatchChange
 {
-    internal override void Writing() => table.Persistent.NoteRegistered(serverPath, watch.Scope);
+    internal override void Writing() => table.Persistent.NoteRegistered(serverPath);
 
     internal override void Done(WatchKind? kept)
     {
@@ -70,10 +69,7 @@ internal sealed class PersistentWatching(WatchTable table, string serverPath, Pe
         // Servers before 3.9 keep one watch mode per path, so this recursive watch has replaced any one-shot child watch there. A recursive
         // watch does not report NodeChildrenChanged, so the child watches might never fire. Fire them now, so that their callers read again
         // and set new watches.
-        if (watch.Scope == WatchScope.Subtree)
-        {
-            table.Wake(serverPath, WatcherType.Children);
-        }
+        table.WakeChildWatches(serverPath);
     }
 
     internal override void Rejected() => table.Persistent.NoteRejected(serverPath, watch);
@@ -83,20 +79,14 @@ internal sealed class PersistentWatching(WatchTable table, string serverPath, Pe
 /// A removeWatches request. It removes a watch from the server that, when the request was queued, none of this client's watches needed any
 /// more.
 /// </summary>
-internal sealed class WatchRemoval(WatchTable table, string serverPath, WatcherType type) : WatchChange
+internal sealed class WatchRemoval(WatchTable table, string serverPath) : WatchChange
 {
-    internal override void Writing()
-    {
-        if (type == WatcherType.Any)
-        {
-            table.Persistent.NoteRemoved(serverPath);
-        }
-    }
+    internal override void Writing() => table.Persistent.NoteRemoved(serverPath);
 
     /// <summary>
     /// Handles a race: a read that was in flight when this removal was queued may have set a new one-shot watch on the path, which the
-    /// server has now removed too. Fires the path's one-shot watches of the removed type, so that their callers read again instead of
+    /// server has now removed too. Fires the path's one-shot watches, so that their callers read again instead of
     /// waiting forever.
     /// </summary>
-    internal override void Done(WatchKind? kept) => table.Wake(serverPath, type);
+    internal override void Done(WatchKind? kept) => table.Wake(serverPath);
 }

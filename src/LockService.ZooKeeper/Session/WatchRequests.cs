@@ -12,7 +12,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
     /// </summary>
     private readonly Lock _order = new();
 
-    internal WatchTable Table => session.Watches;
+    private WatchTable Table => session.Watches;
 
     /// <summary>Sends a read that sets a one-shot watch.</summary>
     internal async Task<Watched<TReply>> ReadAsync<TMessage, TReply>(
@@ -25,7 +25,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         where TMessage : struct, IMessage<TReply>
     {
         var watch = new Watch(path);
-        var change = new OneShotWatching(this, kind, serverPath, watch);
+        var change = new OneShotWatching(Table, kind, serverPath, watch);
         var request = new PendingRequest<TMessage, TReply>(message(serverPath, change.Asks), path) { Change = change };
         TReply value = await session.Send(request, cancellationToken).ConfigureAwait(false);
         return new Watched<TReply>(value, watch);
@@ -44,11 +44,11 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         return read.Value is null ? null : new Watched<NodeData>(read.Value, read.Watch);
     }
 
-    internal async Task<PersistentWatch> AddAsync(string path, WatchScope scope, int bufferSize, CancellationToken cancellationToken)
+    internal async Task<PersistentWatch> AddAsync(string path, int bufferSize, CancellationToken cancellationToken)
     {
         string serverPath = chroot.Apply(path);
-        var watch = new PersistentWatch(path, scope, bufferSize, chroot, RemoveAsync);
-        var request = new PendingRequest<AddWatchMessage, Nothing>(new AddWatchMessage(serverPath, scope), path)
+        var watch = new PersistentWatch(path, bufferSize, chroot, RemoveAsync);
+        var request = new PendingRequest<AddWatchMessage, Nothing>(new AddWatchMessage(serverPath), path)
         {
             Change = new PersistentWatching(Table, serverPath, watch),
         };
@@ -73,45 +73,25 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         }
     }
 
-    internal Task RemoveAsync(WatchKind kind, string serverPath, Watch watch, CancellationToken cancellationToken)
-    {
-        lock (_order)
-        {
-            return Table.Remove(kind, serverPath, watch) ? Release(kind, serverPath, watch.Path, cancellationToken) : Task.CompletedTask;
-        }
-    }
-
+    /// <summary>
+    /// All of this client's persistent watches on a path share one watch on the server, and one-shot watches may rely on it too. So this
+    /// sends removeWatches only if no other watch remains on the path.
+    /// </summary>
     private Task RemoveAsync(PersistentWatch watch, CancellationToken cancellationToken)
     {
         string serverPath = chroot.Apply(watch.Path);
         lock (_order)
         {
-            return Table.Persistent.Remove(serverPath, watch)
-                ? Release(
-                    watch.Scope == WatchScope.Subtree ? WatchKind.Recursive : WatchKind.Persistent,
-                    serverPath,
-                    watch.Path,
-                    cancellationToken
-                )
-                : Task.CompletedTask;
-        }
-    }
+            if (!Table.Persistent.Remove(serverPath, watch) || !Table.HasUnneededRegistration(serverPath))
+            {
+                return Task.CompletedTask;
+            }
 
-    /// <summary>
-    /// Called after a watch was removed from the table. All of this client's watches of one kind on a path share a single watch on the
-    /// server, so this sends removeWatches only if no remaining watch needs that one. A NoWatcher reply counts as success.
-    /// </summary>
-    private Task Release(WatchKind gone, string serverPath, string path, CancellationToken cancellationToken)
-    {
-        if (Table.UnneededRegistration(gone, serverPath) is not { } type)
-        {
-            return Task.CompletedTask;
+            var request = new PendingRequest<RemoveWatchesMessage, Nothing>(new RemoveWatchesMessage(serverPath), watch.Path)
+            {
+                Change = new WatchRemoval(Table, serverPath),
+            };
+            return session.Send(request, cancellationToken);
         }
-
-        var message = new CheckWatchesMessage(serverPath, type, remove: true);
-        return session.Send(
-            new PendingRequest<CheckWatchesMessage, bool>(message, path) { Change = new WatchRemoval(Table, serverPath, type) },
-            cancellationToken
-        );
     }
 }

@@ -44,25 +44,6 @@ internal sealed class WatchTable
         watch.OnDispose(w => Remove(kind, serverPath, w));
     }
 
-    /// <returns>False if the watch had already fired or been removed.</returns>
-    internal bool Remove(WatchKind kind, string serverPath, Watch watch)
-    {
-        lock (_gate)
-        {
-            if (!_watches.TryGetValue((kind, serverPath), out List<Watch>? watches) || !watches.Remove(watch))
-            {
-                return false;
-            }
-
-            if (watches.Count == 0)
-            {
-                _watches.Remove((kind, serverPath));
-            }
-
-            return true;
-        }
-    }
-
     /// <summary>
     /// Fires the matching one-shot watches and reports the event to the matching persistent watches. It is not an error if no watch
     /// matches, because a watch can be removed locally while the server still has its registration.
@@ -84,36 +65,16 @@ internal sealed class WatchTable
     /// Whether a read must ask the server for a one-shot watch. False if the server already holds a persistent watch on the path that
     /// reports the same events. See the remarks on <see cref="PersistentWatchTable"/>.
     /// </summary>
-    internal bool NeedsWatchFlag(WatchKind kind, string serverPath) =>
-        Persistent.Registered(serverPath) switch
-        {
-            WatchScope.Node => false,
-            WatchScope.Subtree => kind == WatchKind.Child,
-            _ => true,
-        };
+    internal bool NeedsWatchFlag(WatchKind kind, string serverPath) => kind == WatchKind.Child || !Persistent.IsRegistered(serverPath);
 
-    /// <summary>
-    /// Called after a watch of kind <paramref name="gone"/> was removed from this table. Returns the type of watch to remove from the
-    /// server, or null if there is none to remove or the client's other watches on the path still need it.
-    /// </summary>
-    internal WatcherType? UnneededRegistration(WatchKind gone, string serverPath)
+    /// <summary>Whether the server holds a persistent watch on the path that none of the client's watches needs.</summary>
+    internal bool HasUnneededRegistration(string serverPath)
     {
         lock (_gate)
         {
-            bool wanted = Persistent.IsWanted(serverPath);
-            bool needsData = _watches.ContainsKey((WatchKind.Data, serverPath)) || _watches.ContainsKey((WatchKind.Exist, serverPath));
-            bool needsChild = _watches.ContainsKey((WatchKind.Child, serverPath));
-            if (!wanted && !needsData && !needsChild && Persistent.Registered(serverPath) is not null)
-            {
-                return WatcherType.Any;
-            }
-
-            return gone switch
-            {
-                WatchKind.Data or WatchKind.Exist when !wanted && !needsData && NeedsWatchFlag(gone, serverPath) => WatcherType.Data,
-                WatchKind.Child when !wanted && !needsChild && NeedsWatchFlag(gone, serverPath) => WatcherType.Children,
-                _ => null,
-            };
+            return Persistent.IsRegistered(serverPath)
+                && !Persistent.IsWanted(serverPath)
+                && !Array.Exists(s_all, kind => _watches.ContainsKey((kind, serverPath)));
         }
     }
 
@@ -121,23 +82,19 @@ internal sealed class WatchTable
     /// Fires a path's one-shot watches with a spurious event. Used when the server may no longer hold those watches, so that their callers
     /// read again instead of waiting for a notification that never comes.
     /// </summary>
-    internal void Wake(string serverPath, WatcherType type)
+    internal void Wake(string serverPath)
     {
-        if (type is WatcherType.Data or WatcherType.Any)
-        {
-            Fire(WatchKind.Data, serverPath, WatchEventType.NodeDataChanged);
-            Fire(WatchKind.Exist, serverPath, WatchEventType.NodeCreated);
-        }
-
-        if (type is WatcherType.Children or WatcherType.Any)
-        {
-            Fire(WatchKind.Child, serverPath, WatchEventType.NodeChildrenChanged);
-        }
+        Fire(WatchKind.Data, serverPath, WatchEventType.NodeDataChanged);
+        Fire(WatchKind.Exist, serverPath, WatchEventType.NodeCreated);
+        WakeChildWatches(serverPath);
     }
+
+    /// <summary>Like <see cref="Wake"/>, but only for the watches on the list of children.</summary>
+    internal void WakeChildWatches(string serverPath) => Fire(WatchKind.Child, serverPath, WatchEventType.NodeChildrenChanged);
 
     /// <summary>Returns the watches to restore on a new connection.</summary>
     /// <remarks>
-    /// The order matters, because servers before 3.9 keep only the last watch mode (one-shot, persistent or recursive) that was registered
+    /// The order matters, because servers before 3.9 keep only the last watch mode (one-shot or persistent) that was registered
     /// for a path:
     /// <list type="number">
     /// <item>One-shot watches come first. The server fires them at once if their znodes changed during the disconnection.</item>
@@ -148,8 +105,7 @@ internal sealed class WatchTable
     /// </remarks>
     internal IReadOnlyList<(WatchKind Kind, string Path)> Reconnect()
     {
-        (string Path, WatchScope Scope)[] persistent = Persistent.Reconnect();
-        HashSet<string> recursive = [.. persistent.Where(watch => watch.Scope == WatchScope.Subtree).Select(watch => watch.Path)];
+        HashSet<string> recursive = Persistent.Reconnect();
         lock (_gate)
         {
             ILookup<bool, (WatchKind Kind, string Path)> late = _watches.Keys.ToLookup(watch =>
@@ -158,7 +114,6 @@ internal sealed class WatchTable
             return
             [
                 .. late[false].OrderBy(watch => watch.Kind),
-                .. persistent.Where(watch => watch.Scope == WatchScope.Node).Select(watch => (WatchKind.Persistent, watch.Path)),
                 .. recursive.Select(path => (WatchKind.Recursive, path)),
                 .. late[true],
             ];
@@ -199,6 +154,17 @@ internal sealed class WatchTable
             WatchEventType.NodeDeleted => s_all,
             _ => [],
         };
+
+    private void Remove(WatchKind kind, string serverPath, Watch watch)
+    {
+        lock (_gate)
+        {
+            if (_watches.TryGetValue((kind, serverPath), out List<Watch>? watches) && watches.Remove(watch) && watches.Count == 0)
+            {
+                _watches.Remove((kind, serverPath));
+            }
+        }
+    }
 
     private void Fire(WatchKind kind, string serverPath, WatchEventType type)
     {

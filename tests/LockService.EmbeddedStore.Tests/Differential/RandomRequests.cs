@@ -112,7 +112,7 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
         // they have no body, or a corrupt body would get no response that could be compared.
         bool hasBody =
             request.Op
-            is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession or OpCode.Check);
+            is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.CloseSession or OpCode.Check);
         return isOld || !hasBody
             ? request
             : _random.Next(300) switch
@@ -140,9 +140,7 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
             or OpCode.GetChildren
             or OpCode.GetChildren2
             or OpCode.GetAcl
-            or OpCode.Sync
-            or OpCode.GetEphemerals => true,
-            OpCode.GetAllChildrenNumber => request.Path is null,
+            or OpCode.Sync => true,
             _ => request.Path is not null,
         };
 
@@ -183,12 +181,9 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
             < 600 => Read(OpCode.Exists),
             < 650 => Read(OpCode.GetChildren),
             < 690 => Read(OpCode.GetChildren2),
-            < 715 => new Request(OpCode.GetAcl) { Path = Path() },
-            < 725 => new Request(OpCode.GetAllChildrenNumber) { Path = Path() },
-            < 740 => new Request(OpCode.GetEphemerals) { Path = Pick(["/", "", " ", "/a", "/a/", Path()]) },
+            < 735 => new Request(OpCode.GetAcl) { Path = Path() },
             < 750 => new Request(OpCode.Sync) { Path = Path() },
             < 755 => new Request(OpCode.Ping),
-            < 760 => new Request(OpCode.WhoAmI),
             < 860 => new Request(OpCode.Multi) { Parts = [.. Enumerable.Range(0, _random.Next(11)).Select(_ => Part())] },
             < 880 => new Request(OpCode.MultiRead)
             {

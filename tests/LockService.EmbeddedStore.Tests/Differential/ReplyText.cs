@@ -101,7 +101,7 @@ internal sealed class ReplyText(bool isOld)
                 _text.Append(' ').Append(data is null ? "null" : Convert.ToHexString(data));
                 AddStat(reader.ReadStat());
                 break;
-            case OpCode.GetChildren or OpCode.GetEphemerals:
+            case OpCode.GetChildren:
                 AddSorted(reader.ReadStrings());
                 break;
             case OpCode.GetChildren2:
@@ -113,17 +113,8 @@ internal sealed class ReplyText(bool isOld)
                 AddSorted([.. reader.ReadAcl().Select(entry => $"{(int)entry.Permissions}:{entry.Scheme}:{entry.Id}")]);
                 AddStat(reader.ReadStat());
                 break;
-            case OpCode.GetAllChildrenNumber or OpCode.AddWatch:
+            case OpCode.AddWatch:
                 _text.Append(' ').Append(reader.ReadInt());
-                break;
-            case OpCode.WhoAmI:
-                string[] identities = new string[reader.ReadCount(2 * sizeof(int))];
-                for (int i = 0; i < identities.Length; i++)
-                {
-                    identities[i] = $"{reader.ReadString()}:{reader.ReadString()}";
-                }
-
-                AddSorted(identities);
                 break;
             case OpCode.Sasl:
                 _text.Append(reader.ReadInt());

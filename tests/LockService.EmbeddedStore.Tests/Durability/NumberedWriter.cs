@@ -60,8 +60,12 @@ internal sealed class NumberedWriter(string path, int port)
         Assert.InRange(number, _acknowledged, _sent);
         Assert.Equal(number, reply.ReadStat().Version);
         string[] expected = [.. Enumerable.Range(1, number).TakeLast(Children).Select(ChildPath).Order(StringComparer.Ordinal)];
-        Assert.Equal(ErrorCode.Ok, Ask(new Request(OpCode.GetEphemerals) { Path = "/" }, out reply));
-        Assert.Equal(expected, reply.ReadStrings().Order(StringComparer.Ordinal));
+        foreach (string child in expected)
+        {
+            Assert.Equal(ErrorCode.Ok, Ask(new Request(OpCode.Exists) { Path = child }, out reply));
+            Assert.Equal(_session.SessionId, reply.ReadStat().EphemeralOwner);
+        }
+
         Assert.Equal(ErrorCode.Ok, Ask(new Request(OpCode.GetChildren) { Path = path }, out reply));
         Assert.Equal(expected, reply.ReadStrings().Select(name => $"{path}/{name}").Order(StringComparer.Ordinal));
         Assert.True(LastZxid > highestZxid, $"transaction {LastZxid} comes after {highestZxid}");

@@ -145,7 +145,7 @@ internal sealed record Request(OpCode Op)
                 writer.WriteNullableString(Path);
                 writer.WriteBool(Watch);
                 break;
-            case OpCode.GetAcl or OpCode.Sync or OpCode.GetEphemerals or OpCode.GetAllChildrenNumber:
+            case OpCode.GetAcl or OpCode.Sync:
                 writer.WriteNullableString(Path);
                 break;
             case OpCode.Multi or OpCode.MultiRead:

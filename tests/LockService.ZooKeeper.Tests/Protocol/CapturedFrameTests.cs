@@ -38,26 +38,6 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void WhoAmI_matches_the_captured_frames()
-    {
-        TestVectorTests.AssertFrame<WhoAmIMessage, IReadOnlyList<ClientIdentity>>("00000008 00000004 0000006b", 4, default);
-        IReadOnlyList<ClientIdentity> reply = Reply<WhoAmIMessage, IReadOnlyList<ClientIdentity>>(
-            default,
-            "00000001 00000002 6970 00000009 3132372e302e302e31"
-        );
-        Assert.Equal([new ClientIdentity("ip", "127.0.0.1")], reply);
-    }
-
-    [Fact]
-    public void GetAllChildrenNumber_matches_the_captured_frames()
-    {
-        var message = new CountDescendantsMessage("/a");
-
-        TestVectorTests.AssertFrame<CountDescendantsMessage, int?>("0000000e 00000005 00000068 00000002 2f61", 5, message);
-        Assert.Equal(0, Reply<CountDescendantsMessage, int?>(message, "00000000"));
-    }
-
-    [Fact]
     public void MultiRead_with_one_failed_read_matches_the_captured_frames()
     {
         var message = new MultiReadMessage(s_noChroot, [.. new ReadBatch().GetData("/a").GetChildren("/").GetData("/no").Parts]);
@@ -82,32 +62,23 @@ public sealed class CapturedFrameTests
         TestVectorTests.AssertFrame<AddWatchMessage, Nothing>(
             "00000012 00000007 0000006a 00000002 2f61 00000001",
             7,
-            new AddWatchMessage("/a", WatchScope.Subtree)
-        );
-
-    [Fact]
-    public void CheckWatches_matches_the_captured_frame() =>
-        TestVectorTests.AssertFrame<CheckWatchesMessage, bool>(
-            "00000012 00000008 00000011 00000002 2f61 00000003",
-            8,
-            new CheckWatchesMessage("/a", WatcherType.Any, remove: false)
+            new AddWatchMessage("/a")
         );
 
     [Fact]
     public void RemoveWatches_matches_the_captured_frame() =>
-        TestVectorTests.AssertFrame<CheckWatchesMessage, bool>(
+        TestVectorTests.AssertFrame<RemoveWatchesMessage, Nothing>(
             "00000012 00000009 00000012 00000002 2f61 00000003",
             9,
-            new CheckWatchesMessage("/a", WatcherType.Any, remove: true)
+            new RemoveWatchesMessage("/a")
         );
 
     [Fact]
-    public void NoWatcher_error_is_decoded_as_false()
+    public void NoWatcher_error_is_decoded_as_success()
     {
-        IMessage<bool> message = new CheckWatchesMessage("/a", WatcherType.Any, remove: true);
+        IMessage<Nothing> message = new RemoveWatchesMessage("/a");
 
-        Assert.True(message.TryReadError(ErrorCode.NoWatcher, out bool found));
-        Assert.False(found);
+        Assert.True(message.TryReadError(ErrorCode.NoWatcher, out _));
     }
 
     [Fact]
@@ -115,7 +86,7 @@ public sealed class CapturedFrameTests
         TestVectorTests.AssertFrame<ReconfigMessage, NodeData>(
             "00000035 0000000b 00000010 00000019 7365727665722e323d683a313a323a6f627365727665723b33 ffffffff ffffffff ffffffffffffffff",
             11,
-            new ReconfigMessage("server.2=h:1:2:observer;3", null, null, -1)
+            new ReconfigMessage("server.2=h:1:2:observer;3", null, -1)
         );
 
     [Fact]
@@ -128,7 +99,7 @@ public sealed class CapturedFrameTests
             + "version=10000000a";
 
         NodeData reply = Reply<ReconfigMessage, NodeData>(
-            new ReconfigMessage(null, null, "ignored by the reply", -1),
+            new ReconfigMessage(null, "ignored by the reply", -1),
             "000000c2"
                 + "7365727665722e313d3132372e302e302e313a32363035313a33313030333a7061727469636970616e743b3132372e302e302e313a32353032340a"
                 + "7365727665722e323d3132372e302e302e313a32323535383a33303934323a7061727469636970616e743b3132372e302e302e313a33313036370a"

@@ -45,7 +45,6 @@ public sealed class PropertyTests
         ["a connect response"] = static (ref JuteReader reader) => ConnectResponse.ReadFrom(ref reader),
         ["a transaction's result"] = static (ref JuteReader reader) => s_transaction.ReadFrom(ref reader),
         ["a batch's result"] = static (ref JuteReader reader) => s_batch.ReadFrom(ref reader),
-        ["identities"] = static (ref JuteReader reader) => new WhoAmIMessage().ReadFrom(ref reader),
         ["a created node"] = static (ref JuteReader reader) =>
             new CreateMessage(s_chroot, "/a", default, CreateMode.Persistent, Acl.Open, 0).ReadFrom(ref reader),
     };

@@ -16,7 +16,7 @@ public sealed class PersistentWatchStreamTests
 
     private static async Task RaceAsync(int rounds)
     {
-        using var watch = new PersistentWatch("/n", WatchScope.Node, 1, new Chroot(""), (_, _) => Task.CompletedTask);
+        using var watch = new PersistentWatch("/n", 1, new Chroot(""), (_, _) => Task.CompletedTask);
         int gaps = 0;
         Task reading = Task.Run(async () =>
         {

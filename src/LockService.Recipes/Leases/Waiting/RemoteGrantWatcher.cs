@@ -121,7 +121,6 @@ internal sealed class RemoteGrantWatcher(
         ZooKeeperClient client = await sessions.ConnectedAsync(stop);
         using PersistentWatch watch = await client.AddWatchAsync(
             GrantNotices.FolderOf(options.Root),
-            WatchScope.Subtree,
             cancellationToken: stop
         );
         // Create this session's ephemeral znode now, so that the first waiter is not delayed by it.

@@ -44,7 +44,7 @@ internal sealed class Witness
             int frame = writer.BeginFrame();
             writer.WriteInt(1);
             writer.WriteInt((int)OpCode.AddWatch);
-            new AddWatchMessage(Root, WatchScope.Subtree).WriteTo(writer);
+            new AddWatchMessage(Root).WriteTo(writer);
             writer.EndFrame(frame);
         });
     }
