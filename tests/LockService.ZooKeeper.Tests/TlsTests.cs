@@ -186,7 +186,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     public async Task Pinned_client_recognizes_a_standalone_server_over_TLS()
     {
         var pin = new EnsemblePin();
-        pin.Check("Mode: follower", () => []);
+        pin.Check("Mode: follower");
 
         await using var client = new ZooKeeperClient(zookeeper.SecureOptions() with { Pin = pin });
 
