@@ -125,8 +125,8 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
 
         await Eventually.CompletesAsync("the client recovers", client.WhenConnectedAsync());
         Assert.Contains(log.Collector.GetSnapshot(), line => line.Message.Contains("maxClientCnxns", StringComparison.Ordinal));
-        // Only the 1st, 2nd and 4th failure are logged, so that a long outage does not flood the log.
-        Assert.InRange(log.Collector.GetSnapshot().Count(line => line.Message.StartsWith("No connection", StringComparison.Ordinal)), 3, 4);
+        // Only the first failure is logged, so that a long outage does not flood the log.
+        Assert.Single(log.Collector.GetSnapshot(), line => line.Message.StartsWith("No connection", StringComparison.Ordinal));
         // The four backoff delays between five attempts are 200, 250, 312 and 390 ms. Jitter can shorten each to half, so they total at
         // least 576 ms.
         Assert.True(took >= TimeSpan.FromMilliseconds(550), $"five attempts within {took}");
