@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Store.Sessions;
 
 /// <summary>
-/// Runs the checks of the <see cref="ServerMonitor"/>, and logs an outage as one story: an error with each server's state when it begins, a
-/// reminder every minute, and a line when it ends. One loop calls <see cref="CheckAsync"/>.
+/// Logs an outage: an error when it begins, a reminder every minute, and a line when it ends, each with the current state of every server.
+/// One loop calls <see cref="CheckAsync"/>; any thread may read <see cref="IsReporting"/>.
 /// </summary>
 /// <param name="outages">The instance's outages.</param>
 /// <param name="servers">The servers' states.</param>
@@ -27,48 +27,40 @@ internal sealed partial class OutageLog(
     private static readonly TimeSpan s_failover = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_reminderInterval = TimeSpan.FromMinutes(1);
 
-    private long? _checkedAt;
+    private volatile bool _isReporting;
 
-    /// <summary>When the current outage was last logged; null if it has not been.</summary>
-    private long? _loggedAt;
+    /// <summary>When the current outage was last logged.</summary>
+    private long _loggedAt;
 
     /// <summary>The total length of the outages before the logged one.</summary>
     private TimeSpan _earlier;
 
+    /// <summary>Whether the beginning of an outage has been logged, but not yet its end.</summary>
+    internal bool IsReporting => _isReporting;
+
     /// <summary>Logs whatever is due.</summary>
     internal async Task CheckAsync(CancellationToken stop)
     {
-        bool hasEnded = _loggedAt is not null && outages.Current is null;
-        TimeSpan earlier = outages.Total;
-        string? due = outages.Current >= s_failover && HasPassed(s_reminderInterval, _loggedAt) ? cause() : null;
-        if (hasEnded || due is not null || HasPassed(ServerMonitor.Interval, _checkedAt))
+        TimeSpan total = outages.Total;
+        TimeSpan? current = outages.Current;
+        if (!_isReporting && current >= s_failover && cause() is { } first)
         {
-            await servers.CheckAsync(logsChanges: due is null && _loggedAt is null, stop);
-            _checkedAt = clock.GetTimestamp();
+            (_isReporting, _earlier, _loggedAt) = (true, total, clock.GetTimestamp());
+            string states = await DescribeServersAsync(stop);
+            Log.Began(logger, (long)(current.Value + clock.GetElapsedTime(_loggedAt)).TotalSeconds, Diagnose() ?? first, states);
         }
-
-        if (hasEnded)
+        else if (_isReporting && current is null)
         {
-            _loggedAt = null;
             long seconds = (long)(outages.Total - _earlier).TotalSeconds;
-            string states = DescribeServers();
+            string states = await DescribeServersAsync(stop);
             Log.Ended(logger, seconds, states);
+            _isReporting = false;
         }
-        else if (due is not null)
+        else if (_isReporting && current is { } length && clock.GetElapsedTime(_loggedAt) >= s_reminderInterval && cause() is { } latest)
         {
-            // The outage may have ended while the servers were checked. It is logged all the same.
-            long seconds = (long)(outages.Current ?? (outages.Total - earlier)).TotalSeconds;
-            if (_loggedAt is null)
-            {
-                _earlier = earlier;
-                Log.Began(logger, seconds, Diagnose() ?? due, DescribeServers());
-            }
-            else
-            {
-                Log.Continues(logger, seconds, Diagnose() ?? due, DescribeServers());
-            }
-
             _loggedAt = clock.GetTimestamp();
+            string states = await DescribeServersAsync(stop);
+            Log.Continues(logger, (long)length.TotalSeconds, Diagnose() ?? latest, states);
         }
     }
 
@@ -84,9 +76,11 @@ internal sealed partial class OutageLog(
         return states.All(state => state == ServerMode.Unreachable) ? "No ZooKeeper server responds" : null;
     }
 
-    private string DescribeServers() => string.Join(", ", servers.Reports.Select(server => $"{server.Address} {server.Describe()}"));
-
-    private bool HasPassed(TimeSpan time, long? since) => since is null || clock.GetElapsedTime(since.Value) >= time;
+    private async Task<string> DescribeServersAsync(CancellationToken stop)
+    {
+        await servers.CheckAsync(logsChanges: false, stop);
+        return string.Join(", ", servers.Reports.Select(server => $"{server.Address} {server.Describe()}"));
+    }
 
     private static partial class Log
     {

@@ -14,9 +14,9 @@ namespace LockService.Store.Sessions;
 /// learns from its status when they are gone.
 /// </para>
 /// <para>
-/// Unless the store is embedded, three more loops run. One follows changes to the server list, and admits a session for use only if
-/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The others run the <see cref="CommitProbe"/>
-/// and the <see cref="OutageLog"/>.
+/// Unless the store is embedded, more loops run. One follows changes to the server list, and admits a session for use only if
+/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The others run the <see cref="CommitProbe"/>,
+/// the <see cref="ServerMonitor"/> and the <see cref="OutageLog"/>.
 /// </para>
 /// </remarks>
 internal sealed partial class SessionManager : IAsyncDisposable
@@ -38,6 +38,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
     private readonly BackgroundLoop _following = new();
     private readonly BackgroundLoop _supervising = new();
     private readonly BackgroundLoop _probing = new();
+    private readonly BackgroundLoop _monitoring = new();
     private readonly BackgroundLoop _reporting = new();
     private readonly TaskCompletionSource _storeReplaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly EnsemblePin _pin = new();
@@ -84,6 +85,11 @@ internal sealed partial class SessionManager : IAsyncDisposable
         {
             var log = new OutageLog(Outages, Servers, DescribeOutage, clock, logs.CreateLogger<OutageLog>());
             _reporting.RunEvery(OutageLog.Interval, clock, log.CheckAsync);
+            _monitoring.RunAlways(ServerMonitor.Interval, clock, async stop =>
+            {
+                await Servers.CheckAsync(logsChanges: !log.IsReporting, stop);
+                await Task.Delay(ServerMonitor.Interval, clock, stop);
+            });
             _probing.RunAlways(s_checkPause, clock, async stop => await _probe.RunAsync(await ConnectedAsync(stop), stop));
             _supervising.RunAlways(
                 s_checkPause,
@@ -168,6 +174,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _monitoring.DisposeAsync();
         await _reporting.DisposeAsync();
         await _probing.DisposeAsync();
         await _supervising.DisposeAsync();

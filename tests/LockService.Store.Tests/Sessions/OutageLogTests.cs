@@ -95,6 +95,27 @@ public sealed class OutageLogTests
 
     [Fact]
     [Trait("Category", "Integration")]
+    public async Task Frozen_server_whose_connection_stays_open_is_logged_as_an_outage()
+    {
+        await using var server = new InMemoryTestServer();
+        using var link = new Link(server.Port);
+        var options = new CoordinationOptions
+        {
+            ZooKeeper = ConnectString.Parse($"127.0.0.1:{link.Port}"),
+            SessionTimeout = TimeSpan.FromSeconds(60),
+        };
+        await using var sessions = SessionManager.Connect(options, TimeProvider.System, _log.NewFactory());
+        await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
+
+        link.Stall();
+        await IsLoggedAsync("No ZooKeeper server responds");
+        link.Resume();
+
+        await IsLoggedAsync("The outage ended");
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
     public async Task Dead_server_that_no_instance_uses_and_then_a_lost_quorum_are_reported()
     {
         // Other teams allow few four-letter commands.
