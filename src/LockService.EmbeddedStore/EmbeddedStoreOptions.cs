@@ -22,12 +22,6 @@ public sealed record EmbeddedStoreOptions
     /// </summary>
     public long MaxBytes { get; init; } = DefaultMaxBytes(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    /// <summary>
-    /// The super user who bypasses all ACLs, in the format of ZooKeeper's <c>superDigest</c>: <c>name:</c> followed by the Base64 SHA-1
-    /// hash of <c>name:password</c>. Default: none.
-    /// </summary>
-    public string? SuperDigest { get; init; }
-
     /// <summary>The shortest session timeout that the server grants, from 100 ms to 10 min. Default: 1 s.</summary>
     public TimeSpan MinSessionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

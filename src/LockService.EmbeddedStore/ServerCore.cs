@@ -222,7 +222,7 @@ internal sealed class ServerCore : IDisposable
             case OpCode.SetAcl:
                 return ExecuteWrite(WriteRequest.Read(op, ref reader), caller);
             case OpCode.Auth:
-                return IdentityHandler.Authenticate(ref reader, caller, _options.SuperDigest);
+                return IdentityHandler.Authenticate(ref reader, caller);
             case OpCode.Sasl:
                 // A null token instead of a challenge tells the client that SASL is not supported.
                 _body.WriteInt(-1);

@@ -36,7 +36,7 @@ internal static class AccessRules
             }
         }
 
-        return identities.Contains(Identity.Super);
+        return false;
     }
 
     /// <summary>Validates the ACL of a request, and replaces each <c>auth</c> entry with the client's digest identities.</summary>

@@ -9,7 +9,7 @@ namespace LockService.EmbeddedStore.Requests;
 internal static class IdentityHandler
 {
     // auth: int type, ustring scheme, buffer auth
-    internal static ErrorCode Authenticate(ref JuteReader reader, ClientConnection caller, string? superDigest)
+    internal static ErrorCode Authenticate(ref JuteReader reader, ClientConnection caller)
     {
         reader.ReadInt();
         string scheme = reader.ReadString();
@@ -23,7 +23,7 @@ internal static class IdentityHandler
         Identity identity = AccessRules.DigestOf(credentials);
         if (!caller.Identities.Contains(identity))
         {
-            caller.Identities.AddRange(identity.Id == superDigest ? [Identity.Super, identity] : [identity]);
+            caller.Identities.Add(identity);
         }
 
         return ErrorCode.Ok;
