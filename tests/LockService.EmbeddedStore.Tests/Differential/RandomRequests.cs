@@ -181,9 +181,10 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
             < 600 => Read(OpCode.Exists),
             < 650 => Read(OpCode.GetChildren),
             < 690 => Read(OpCode.GetChildren2),
-            < 735 => new Request(OpCode.GetAcl) { Path = Path() },
+            < 725 => new Request(OpCode.GetAcl) { Path = Path() },
+            < 740 => new Request(OpCode.GetAcl) { Path = Pick(["/", "", " ", "/a", "/a/", Path()]) },
             < 750 => new Request(OpCode.Sync) { Path = Path() },
-            < 755 => new Request(OpCode.Ping),
+            < 760 => new Request(OpCode.Ping),
             < 860 => new Request(OpCode.Multi) { Parts = [.. Enumerable.Range(0, _random.Next(11)).Select(_ => Part())] },
             < 880 => new Request(OpCode.MultiRead)
             {
