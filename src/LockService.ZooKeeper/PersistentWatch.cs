@@ -26,12 +26,7 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
     private readonly Chroot _chroot;
     private readonly Func<PersistentWatch, CancellationToken, Task> _remove;
 
-    internal PersistentWatch(
-        string path,
-        int bufferSize,
-        Chroot chroot,
-        Func<PersistentWatch, CancellationToken, Task> remove
-    )
+    internal PersistentWatch(string path, int bufferSize, Chroot chroot, Func<PersistentWatch, CancellationToken, Task> remove)
     {
         Path = path;
         _chroot = chroot;

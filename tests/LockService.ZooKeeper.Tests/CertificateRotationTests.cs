@@ -143,7 +143,10 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         await using var client = new ZooKeeperClient(options);
 
         string path = zookeeper.NewPath();
-        await Eventually.CompletesAsync("the client is served", client.CreateAsync(path, acl: [new Acl(Permissions.All, "x509", "CN=from file")]));
+        await Eventually.CompletesAsync(
+            "the client is served",
+            client.CreateAsync(path, acl: [new Acl(Permissions.All, "x509", "CN=from file")])
+        );
 
         Assert.NotNull(await client.GetDataAsync(path));
     }

@@ -111,12 +111,12 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
 
     private static Task ExpectAllAsync(EventReader events) =>
         events.ExpectAsync(
-                (WatchEventType.NodeDataChanged, "/n"),
-                (WatchEventType.NodeCreated, "/n/c"),
-                (WatchEventType.NodeDataChanged, "/n"),
-                (WatchEventType.NodeDeleted, "/n/c"),
-                (WatchEventType.NodeDeleted, "/n")
-            );
+            (WatchEventType.NodeDataChanged, "/n"),
+            (WatchEventType.NodeCreated, "/n/c"),
+            (WatchEventType.NodeDataChanged, "/n"),
+            (WatchEventType.NodeDeleted, "/n/c"),
+            (WatchEventType.NodeDeleted, "/n")
+        );
 
     private static async Task AssertFires(WatchEventType expected, Watch watch) =>
         Assert.Equal(expected, (await Eventually.CompletesAsync($"the watch on {watch.Path} fires", watch.Changed)).Type);

@@ -111,12 +111,7 @@ internal sealed class WatchTable
             ILookup<bool, (WatchKind Kind, string Path)> late = _watches.Keys.ToLookup(watch =>
                 watch.Kind == WatchKind.Child && recursive.Contains(watch.Path)
             );
-            return
-            [
-                .. late[false].OrderBy(watch => watch.Kind),
-                .. recursive.Select(path => (WatchKind.Recursive, path)),
-                .. late[true],
-            ];
+            return [.. late[false].OrderBy(watch => watch.Kind), .. recursive.Select(path => (WatchKind.Recursive, path)), .. late[true]];
         }
     }
 

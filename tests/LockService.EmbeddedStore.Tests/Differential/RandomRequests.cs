@@ -110,9 +110,7 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
 
         // A few requests are corrupted below, by truncating the body or flipping a bit in it. The operations listed here are exempt: either
         // they have no body, or a corrupt body would get no response that could be compared.
-        bool hasBody =
-            request.Op
-            is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.CloseSession or OpCode.Check);
+        bool hasBody = request.Op is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.CloseSession or OpCode.Check);
         return isOld || !hasBody
             ? request
             : _random.Next(300) switch
@@ -135,12 +133,7 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
     private static bool AllowsEmptyPath(Request request) =>
         request.Op switch
         {
-            OpCode.GetData
-            or OpCode.Exists
-            or OpCode.GetChildren
-            or OpCode.GetChildren2
-            or OpCode.GetAcl
-            or OpCode.Sync => true,
+            OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Sync => true,
             _ => request.Path is not null,
         };
 

@@ -119,10 +119,7 @@ internal sealed class RemoteGrantWatcher(
     private async Task RunAsync(CancellationToken stop)
     {
         ZooKeeperClient client = await sessions.ConnectedAsync(stop);
-        using PersistentWatch watch = await client.AddWatchAsync(
-            GrantNotices.FolderOf(options.Root),
-            cancellationToken: stop
-        );
+        using PersistentWatch watch = await client.AddWatchAsync(GrantNotices.FolderOf(options.Root), cancellationToken: stop);
         // Create this session's ephemeral znode now, so that the first waiter is not delayed by it.
         await liveness.GetOwnIdAsync(Deadline.After(options.StoreDeadline, clock));
         Interlocked.Increment(ref _watchCount);
