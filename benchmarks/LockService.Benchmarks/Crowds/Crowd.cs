@@ -51,11 +51,11 @@ internal sealed class Crowd(IReadOnlyList<Uri> servers, TimeSpan timeout) : IDis
         _epoll.Dispose();
     }
 
-    /// <summary>Inserts a new key after the request line, with about the retention that the client libraries ask for.</summary>
+    /// <summary>Inserts a new key after the request line.</summary>
     private static byte[] WithKey(ReadOnlySpan<byte> request)
     {
         int headers = request.IndexOf((byte)'\n') + 1;
-        byte[] key = Encoding.ASCII.GetBytes($"Idempotency-Key: {Guid.NewGuid():N}\r\nIdempotency-Retention: 60\r\n");
+        byte[] key = Encoding.ASCII.GetBytes($"Idempotency-Key: {Guid.NewGuid():N}\r\n");
         return [.. request[..headers], .. key, .. request[headers..]];
     }
 

@@ -18,6 +18,7 @@ internal sealed record DeployedRow(string Key, string Title, double[] RoundTrips
         },
         new("locks-routed", "Lock cycles, 64 clients, routed by resource", [1, 4], 64, RoutedCycleAsync),
         new("locks-unkeyed", "The same without idempotency keys", [1, 4], 64, RoutedCycleAsync) { IsServiceOnly = true, SendsKeys = false },
+        new("locks-single", "Lock cycles, one client", [1], 1, RoutedCycleAsync),
         new("handover", "Handovers of one lock, 8 clients in each zone", [1, 4, 4], 24, (system, client) =>
             system.LockCycleAsync(client, 100, () => client % 3)
         ),

@@ -17,7 +17,8 @@ internal sealed class DeployedSection(BenchmarkOptions options)
         await using BackingStore store = await BackingStore.StartAsync(StoreKind.ZooKeeper, ServiceDeployment.ZooKeeperHeapGiB);
         ZooKeeperServer leader = await store.Ensemble!.LeaderAsync();
         using EtcdCluster cluster = await EtcdCluster.StartAsync(members: 3);
-        await using EtcdDeployment etcd = await EtcdDeployment.ConnectAsync(cluster);
+        await using EtcdDeployment etcd = await EtcdDeployment.WithLeasePerClientAsync(cluster);
+        await using EtcdDeployment etcdWithTtls = await EtcdDeployment.WithLeasePerLockAsync(cluster);
         await using PostgresDeployment postgres = await PostgresDeployment.StartAsync();
         await using var service = new ServiceDeployment("LockService", leader.Port);
         await using var other = new ServiceDeployment("Other version", leader.Port);
@@ -34,7 +35,7 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             await WarmUpAsync(version);
         }
 
-        string throughput = await MeasureRowsAsync([.. services, etcd, postgres]);
+        string throughput = await MeasureRowsAsync([.. services, etcd, etcdWithTtls, postgres]);
         string roundTrips = await CountRoundTripsAsync(services);
         string setup = $"{Machine.Describe()}, ZooKeeper {await leader.VersionAsync()}";
         string text = $"{throughput}\n{roundTrips}\nMeasured on {TimeProvider.System.GetUtcNow():yyyy-MM-dd} with {setup}.\n";

@@ -1,31 +1,43 @@
 using System.Globalization;
+using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using LockService.Benchmarks.Servers;
 using V3Lockpb;
+using LeaseClient = Etcdserverpb.Lease.LeaseClient;
 using LockClient = V3Lockpb.Lock.LockClient;
 
 namespace LockService.Benchmarks.Deployed;
 
 /// <summary>
 /// etcd's lock service over gRPC, with one connection for each zone. That service waits inside the server, so a lock cycle crosses the
-/// link only twice. Each client keeps one lease for all its locks.
+/// link only twice.
 /// </summary>
+/// <remarks>
+/// Applications use etcd in two styles. Either a client keeps one lease for all its locks, and a cycle is lock and unlock. Or each lock has
+/// a TTL of its own, as in this service, and a cycle is grant, lock and revoke.
+/// </remarks>
 internal sealed class EtcdDeployment : Deployment
 {
     private readonly GrpcChannel[] _channels;
     private readonly LockClient[] _zones;
-    private readonly long[] _leases;
+    private readonly LeaseClient[] _leaseZones;
 
-    private EtcdDeployment(Uri leader, long[] leases)
-        : base($"etcd {EtcdCluster.Version}", leader.Port)
+    /// <summary>The lease of each client; null if each lock gets a new lease.</summary>
+    private readonly long[]? _leases;
+
+    private EtcdDeployment(Uri leader, long[]? leases)
+        : base($"etcd {EtcdCluster.Version}, a lease for each {(leases is null ? "lock" : "client")}", leader.Port)
     {
         _leases = leases;
         _channels = [.. Links.Select(link => GrpcChannel.ForAddress($"http://127.0.0.1:{link.Port}"))];
         _zones = Array.ConvertAll(_channels, channel => new LockClient(channel));
+        _leaseZones = Array.ConvertAll(_channels, channel => new LeaseClient(channel));
     }
 
-    internal static async Task<EtcdDeployment> ConnectAsync(EtcdCluster cluster)
+    internal static async Task<EtcdDeployment> WithLeasePerLockAsync(EtcdCluster cluster) => new(await cluster.LeaderAsync(), leases: null);
+
+    internal static async Task<EtcdDeployment> WithLeasePerClientAsync(EtcdCluster cluster)
     {
         Uri leader = await cluster.LeaderAsync();
         string[] leases = await Task.WhenAll(Enumerable.Range(0, MaxClients).Select(_ => cluster.GrantLeaseAsync(leader)));
@@ -34,8 +46,16 @@ internal sealed class EtcdDeployment : Deployment
 
     internal override async Task LockCycleAsync(int client, int resource, Func<int> zone)
     {
-        var request = new LockRequest { Name = ByteString.CopyFromUtf8($"lock-{resource}"), Lease = _leases[client] };
-        LockResponse grant = await _zones[zone()].LockAsync(request);
+        ByteString name = ByteString.CopyFromUtf8($"lock-{resource}");
+        if (_leases is null)
+        {
+            LeaseGrantResponse lease = await _leaseZones[zone()].LeaseGrantAsync(new LeaseGrantRequest { TTL = 30 });
+            await _zones[zone()].LockAsync(new LockRequest { Name = name, Lease = lease.ID });
+            await _leaseZones[zone()].LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease.ID });
+            return;
+        }
+
+        LockResponse grant = await _zones[zone()].LockAsync(new LockRequest { Name = name, Lease = _leases[client] });
         await _zones[zone()].UnlockAsync(new UnlockRequest { Key = grant.Key });
     }
 

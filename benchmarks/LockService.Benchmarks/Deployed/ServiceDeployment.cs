@@ -7,7 +7,7 @@ namespace LockService.Benchmarks.Deployed;
 /// <summary>One instance of the service in each zone. A client is next to the instance that it calls.</summary>
 internal sealed class ServiceDeployment(string name, int leaderPort) : Deployment(name, leaderPort)
 {
-    /// <summary>Large enough for the quota on idempotency records to admit a minute of requests at full speed.</summary>
+    /// <summary>Large enough for the quota on idempotency records to admit two minutes of requests at full speed.</summary>
     internal const int ZooKeeperHeapGiB = 4;
 
     private readonly List<ServiceProcess> _instances = [];
@@ -45,7 +45,6 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
         if (SendsKeys)
         {
             request.Headers.Add("Idempotency-Key", Guid.NewGuid().ToString("N"));
-            request.Headers.Add("Idempotency-Retention", "60");
         }
 
         using HttpResponseMessage response = await _http.SendAsync(request);

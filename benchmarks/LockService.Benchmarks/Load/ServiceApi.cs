@@ -15,7 +15,7 @@ internal static class ServiceApi
     /// <param name="method">The HTTP method.</param>
     /// <param name="path">The path and query.</param>
     /// <param name="json">The request body, if any.</param>
-    /// <param name="idempotency">The idempotency key and its retention, if any.</param>
+    /// <param name="key">The idempotency key, if any.</param>
     /// <exception cref="HttpRequestException">The status is not 2xx.</exception>
     /// <exception cref="OperationCanceledException">There was no response within 30 s.</exception>
     internal static async Task<JsonNode?> CallAsync(
@@ -23,15 +23,14 @@ internal static class ServiceApi
         HttpMethod method,
         string path,
         string? json = null,
-        (string Key, TimeSpan Retention)? idempotency = null
+        string? key = null
     )
     {
         using var request = new HttpRequestMessage(method, path);
         request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
-        if (idempotency is var (key, retention))
+        if (key is not null)
         {
             request.Headers.Add("Idempotency-Key", key);
-            request.Headers.Add("Idempotency-Retention", $"{retention.TotalSeconds}");
         }
 
         using var timeout = new CancellationTokenSource(s_timeout, TimeProvider.System);

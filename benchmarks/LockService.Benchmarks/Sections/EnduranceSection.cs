@@ -29,9 +29,6 @@ internal sealed class EnduranceSection(ServiceProcess service)
     private const int Samples = 90;
     private const int MaxAttempts = 5;
 
-    /// <summary>Close to what the client libraries request. With the default of ten minutes, records would pile up for a third of the run.</summary>
-    private static readonly TimeSpan s_retention = TimeSpan.FromSeconds(60);
-
     private long _requests;
     private long _errors;
     private string? _firstError;
@@ -108,7 +105,7 @@ internal sealed class EnduranceSection(ServiceProcess service)
     /// <summary>Sends <see cref="RequestsPerIteration"/> requests. Every resource is released, deleted, or left to expire.</summary>
     private async Task IterateAsync(string name)
     {
-        JsonNode? lease = await PostAsync($"locks/{name}/acquire", """{"ttlMs":60000}""", s_retention);
+        JsonNode? lease = await PostAsync($"locks/{name}/acquire", """{"ttlMs":60000}""", isKeyed: true);
         await PostAsync($"locks/{name}/renew", $$"""{"leaseId":"{{lease?["leaseId"]}}"}""");
         await PostAsync($"locks/{name}/release", $$"""{"leaseId":"{{lease?["leaseId"]}}"}""");
         await PostAsync($"locks/abandoned-{name}/acquire", """{"ttlMs":5000}""");
@@ -116,13 +113,13 @@ internal sealed class EnduranceSection(ServiceProcess service)
         JsonNode? permit = await PostAsync($"semaphores/{name}/acquire", """{"limit":3,"ttlMs":60000}""");
         await PostAsync($"semaphores/{name}/release", $$"""{"leaseId":"{{permit?["leaseId"]}}"}""");
 
-        await PostAsync($"counters/{name}/increment", "{}", s_retention);
+        await PostAsync($"counters/{name}/increment", "{}", isKeyed: true);
         await SendAsync(HttpMethod.Delete, $"counters/{name}");
         await PostAsync($"rate-limits/{name}/take", """{"limit":5,"windowMs":1000}""");
 
         foreach (string queue in (string[])["shared", name])
         {
-            await PostAsync($"queues/{queue}/enqueue", """{"body":{"n":1}}""", s_retention);
+            await PostAsync($"queues/{queue}/enqueue", """{"body":{"n":1}}""", isKeyed: true);
             JsonNode? delivery = await PostAsync($"queues/{queue}/dequeue", """{"waitMs":5000}""");
             JsonNode? message = delivery?["messages"]?.AsArray().FirstOrDefault();
             await PostAsync($"queues/{queue}/ack", $$"""{"leaseIds":["{{message?["leaseId"]}}"]}""");
@@ -131,22 +128,22 @@ internal sealed class EnduranceSection(ServiceProcess service)
         await SendAsync(HttpMethod.Delete, $"queues/{name}");
     }
 
-    private Task<JsonNode?> PostAsync(string path, string json, TimeSpan? retention = null) =>
-        SendAsync(HttpMethod.Post, path, json, retention);
+    private Task<JsonNode?> PostAsync(string path, string json, bool isKeyed = false) =>
+        SendAsync(HttpMethod.Post, path, json, isKeyed);
 
     /// <summary>
     /// Retries after 503 and 504, as a client would, because a lost deletion would look like a leak. Counts every failed attempt, and
     /// returns null if the request failed for good.
     /// </summary>
-    private async Task<JsonNode?> SendAsync(HttpMethod method, string path, string? json = null, TimeSpan? retention = null)
+    private async Task<JsonNode?> SendAsync(HttpMethod method, string path, string? json = null, bool isKeyed = false)
     {
-        (string, TimeSpan)? idempotency = retention is null ? null : (Guid.NewGuid().ToString("N"), retention.Value);
+        string? key = isKeyed ? Guid.NewGuid().ToString("N") : null;
         Interlocked.Increment(ref _requests);
         for (int attempt = 1; attempt <= MaxAttempts; attempt++)
         {
             try
             {
-                return await service.CallAsync(method, "/v1/" + path, json, idempotency);
+                return await service.CallAsync(method, "/v1/" + path, json, key);
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
             {

@@ -20,7 +20,14 @@ internal sealed class BackingStore(ZooKeeperEnsemble? ensemble) : IAsyncDisposab
             TickTimeMs = 500,
             Config = new Dictionary<string, string> { ["syncLimit"] = "4" },
             JvmArguments = ["-Xms1g", $"-Xmx{heapGiB}g"],
-            SystemProperties = new Dictionary<string, string> { ["zookeeper.forceSync"] = "yes", ["zookeeper.preAllocSize"] = "65536" },
+            SystemProperties = new Dictionary<string, string> 
+            {
+                ["zookeeper.forceSync"] = "yes",
+                ["zookeeper.preAllocSize"] = "65536",
+                // As in the shipped ensembles.
+                ["zookeeper.nio.numWorkerThreads"] = "0",
+                ["zookeeper.commitProcessor.numWorkerThreads"] = "0",
+            },
         };
         return new BackingStore(kind == StoreKind.ZooKeeper ? await ZooKeeperEnsemble.StartNewAsync(options) : null);
     }
