@@ -130,6 +130,9 @@ internal sealed class FaultCluster : IAsyncDisposable
                 // Enable fsync, so that the disk faults can slow it down.
                 ["zookeeper.forceSync"] = "yes",
                 ["znode.container.checkIntervalMs"] = "5000",
+                // As in the shipped ensembles.
+                ["zookeeper.nio.numWorkerThreads"] = "0",
+                ["zookeeper.commitProcessor.numWorkerThreads"] = "0",
                 // A server may be killed before its first snapshot. Without this setting it would not start from a log alone.
                 ["zookeeper.snapshot.trust.empty"] = "true",
                 // See ZooKeeperServer.TryBackdateSnapshot.
