@@ -78,9 +78,6 @@ public sealed class Coordination : IAsyncDisposable
     /// <summary>This instance's id: random, unique among instances, new with every start.</summary>
     public string InstanceId => _lifetime.Id;
 
-    /// <inheritdoc cref="CoordinationOptions.IdempotencyRetention"/>
-    public TimeSpan IdempotencyRetention => _options.IdempotencyRetention;
-
     /// <summary>Leased locks.</summary>
     internal LockRecipe Locks => Get<LockRecipe>();
 

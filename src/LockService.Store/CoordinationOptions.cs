@@ -93,11 +93,11 @@ public sealed record CoordinationOptions
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// How long the outcome of a request with an idempotency key is kept, unless the request asks for less
-    /// (<see cref="KeyedRequest.Retention"/>). Default 10 min, range 1 s to 24 h. A retry after that time is executed as a new request.
-    /// Each stored outcome takes about 470 bytes of the quota for idempotency records, so a longer time allows fewer requests per second.
+    /// How long the outcome of a request with an idempotency key is kept. Default 2 min, range 1 s to 24 h. A retry after that time is
+    /// executed as a new request. Each stored outcome takes about 470 bytes of the quota for idempotency records, so a longer time allows
+    /// fewer requests per second.
     /// </summary>
-    public TimeSpan IdempotencyRetention { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan IdempotencyRetention { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Registers more components after those of the stable core. This is how a host adds the previews. Default: none.</summary>
     public Action<IServiceCollection>? AddServices { get; init; }

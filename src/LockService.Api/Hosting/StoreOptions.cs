@@ -57,8 +57,8 @@ internal sealed partial class StoreOptions : IValidatableObject
     [Range(1_000, 3_600_000)]
     public int SweepIntervalMs { get; set; } = (int)s_defaults.SweepInterval.TotalMilliseconds;
 
-    /// <summary>The minimum time for which the result of a request with an idempotency key is kept. Default: 10 min.</summary>
-    [Range(600_000, 86_400_000)]
+    /// <summary>The minimum time for which the result of a request with an idempotency key is kept. Default: 2 min.</summary>
+    [Range(120_000, 86_400_000)]
     public int IdempotencyRetentionMs { get; set; } = (int)s_defaults.IdempotencyRetention.TotalMilliseconds;
 
     /// <summary>

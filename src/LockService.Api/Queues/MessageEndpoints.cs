@@ -129,8 +129,8 @@ internal static class MessageEndpoints
 
     /// <summary>Redrive dead letters</summary>
     /// <remarks>
-    /// Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery
-    /// counts reset.
+    /// Requeues all dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts
+    /// reset. After a `504`, some may have been requeued, and a retry requeues the rest.
     /// </remarks>
     private static async Task<Results<Ok<RedriveReply>, QueueNotFound>> RedriveAsync(
         Command<RedriveRequest> command,
@@ -141,7 +141,6 @@ internal static class MessageEndpoints
         long? redriven = await queues.Messages.RedriveAsync(
             command.Name,
             command.Body.MessageIds,
-            command.Body.Max,
             command.Key,
             cancellationToken
         );

@@ -24,7 +24,7 @@ internal static class IdempotencyKey
 
     private const string Rule = "must be sent once and have 1 to 128 printable ASCII characters, optionally enclosed in double quotes.";
 
-    /// <summary>Adds an error if the key or its retention is malformed, or if the endpoint does not support idempotency keys.</summary>
+    /// <summary>Adds an error if the key is malformed, or if the endpoint does not support idempotency keys.</summary>
     internal static void Check(HttpContext context, ref RequestErrors? errors)
     {
         if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
@@ -32,7 +32,6 @@ internal static class IdempotencyKey
             return;
         }
 
-        IdempotencyRetention.Check(context, ref errors);
         if (!context.Request.Headers.TryGetValue(Header, out StringValues values))
         {
             return;
@@ -48,7 +47,7 @@ internal static class IdempotencyKey
         }
     }
 
-    /// <summary>Builds the request's identity after <see cref="Check"/> has accepted the headers; null if the request has no key.</summary>
+    /// <summary>Builds the request's identity after <see cref="Check"/> has accepted the header; null if the request has no key.</summary>
     /// <param name="context">The request.</param>
     /// <param name="body">The running digest of the body. The query and the preconditions are added to it to form the fingerprint.</param>
     internal static KeyedRequest? Read(HttpContext context, IncrementalHash body)
@@ -66,7 +65,7 @@ internal static class IdempotencyKey
         // The route pattern and the decoded name are independent of how the client escaped the URL. Keys are private to each principal.
         string route = ((RouteEndpoint)context.GetEndpoint()!).RoutePattern.RawText!;
         string scope = $"{context.Principal}\0{request.Method}\0{route}\0{request.RouteValues[NameInPath.Parameter]}";
-        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset()) { Retention = IdempotencyRetention.Read(request) };
+        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset());
         context.Features.Set(keyed);
         context.Response.OnStarting(
             static state =>
@@ -147,7 +146,7 @@ internal sealed record TakesIdempotencyKey;
 /// <summary>Declares support for idempotency keys on an endpoint.</summary>
 internal static class IdempotencyKeyExtensions
 {
-    /// <summary>Accepts the idempotency headers on the endpoint, and documents them and their errors.</summary>
+    /// <summary>Accepts the idempotency key on the endpoint, and documents it and its errors.</summary>
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="inProgress">
     /// The problem returned while the original request is still in flight. Default: <see cref="ProblemKind.IdempotencyInProgress"/>.
@@ -159,10 +158,9 @@ internal static class IdempotencyKeyExtensions
                 new ParameterMetadata(
                     ParameterLocation.Header,
                     IdempotencyKey.Header,
-                    "A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.",
+                    "A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.",
                     new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
                 ),
-                IdempotencyRetention.Parameter,
                 new HeaderMetadata(
                     IdempotencyKey.ReplayedHeader,
                     "Present and `true` if the response is replayed from an earlier request with the same key."

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using LockService.Contracts.Json;
@@ -60,13 +59,7 @@ public enum PurgedState
 /// <summary>A request to requeue dead letters. All fields are optional.</summary>
 public sealed record RedriveRequest
 {
-    private const long MaxMax = 1_000_000;
-
-    /// <summary>The maximum number of dead letters to requeue, oldest first.</summary>
-    [Range(1, MaxMax), DefaultValue(MaxMax)]
-    public long Max { get; set; } = MaxMax;
-
-    /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored.</summary>
+    /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued.</summary>
     [Length(1, AckRequest.MaxLeases)]
     public IReadOnlyList<string>? MessageIds { get; set; }
 }

@@ -136,7 +136,7 @@ internal sealed class ConfigurationRecipe(
 
         Task<RemoveResult> Remove() =>
             idempotency.RunAsync(
-                request?.WithReserve(),
+                request,
                 async (record, deadline) =>
                 {
                     (RemoveResult result, _) = await transactions.RunAsync(

@@ -130,7 +130,7 @@ internal sealed class OnceRecipe(
         LeaseResource resource = leases.Resource(key);
         cancellationToken.ThrowIfCancellationRequested();
         return idempotency.RunAsync(
-            options.Key?.WithReserve(),
+            options.Key,
             async (record, deadline) =>
             {
                 ForceRelease.Targets loaders = await forceRelease.ReadHoldersAsync(resource, deadline);

@@ -152,7 +152,7 @@ internal sealed class RateLimitRecipe
             Apply,
             endsWrite: false,
             result => result.IsEffective,
-            key?.WithReserve(),
+            key,
             cancellationToken
         );
 

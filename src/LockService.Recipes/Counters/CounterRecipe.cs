@@ -115,7 +115,7 @@ internal sealed class CounterRecipe
                         { Outcome.Previous: null } => RemoveResult.NotFound,
                         _ => RemoveResult.ConditionFailed,
                     },
-                key?.WithReserve(),
+                key,
                 cancellationToken
             );
     }

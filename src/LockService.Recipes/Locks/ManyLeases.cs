@@ -81,7 +81,7 @@ internal sealed class ManyLeases(
         AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
         string[] asked = Distinct(leaseIds);
         return idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             async (record, deadline) =>
             {
                 RenewedLeases renewed = await RenewAllAsync(deadline, cancellationToken);
@@ -118,7 +118,7 @@ internal sealed class ManyLeases(
     {
         string[] asked = Distinct(leaseIds);
         return idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             async (record, deadline) =>
             {
                 Lease?[] ended = await batches.ServeAsync(

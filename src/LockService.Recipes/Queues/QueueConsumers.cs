@@ -123,7 +123,7 @@ internal sealed class QueueConsumers(
         CancellationToken cancellationToken
     ) =>
         idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             (record, deadline) => leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, record, deadline, cancellationToken),
             async (outcome, deadline) =>
             {
@@ -142,7 +142,7 @@ internal sealed class QueueConsumers(
     {
         ArgumentNullException.ThrowIfNull(leaseIds);
         return idempotency.RunAsync(
-            key?.WithReserve().AsSingleWrite(),
+            key?.AsSingleWrite(),
             (record, deadline) => leases.ChangeAsync(queue.Cache, leaseIds, next, isExtension: false, record, deadline, cancellationToken),
             outcome => QueueOutcome.Parse(outcome.Json)
         );

@@ -105,7 +105,7 @@ internal sealed class QueueMessages(
     {
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             (record, deadline) => changes.RemoveAsync(queue.Cache, messageId, isForced, record, deadline, cancellationToken),
             _ => MessageChange.Done
         );
@@ -124,7 +124,7 @@ internal sealed class QueueMessages(
         LocalQueue queue = queues.GetOrAdd(name);
         MessageState[] states = state is { } only ? [only] : [MessageState.Ready, MessageState.Delayed, MessageState.Dead];
         return idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             (record, _) => bulkChanges.PurgeAsync(queue.Cache, states, record, cancellationToken),
             CountIn
         );
@@ -133,7 +133,6 @@ internal sealed class QueueMessages(
     /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="messageIds">The dead letters to redrive; null for all.</param>
-    /// <param name="max">The maximum number of messages to redrive.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
@@ -141,7 +140,6 @@ internal sealed class QueueMessages(
     public Task<long?> RedriveAsync(
         string name,
         IReadOnlyList<string>? messageIds,
-        long max,
         KeyedRequest? key,
         CancellationToken cancellationToken
     )
@@ -149,7 +147,7 @@ internal sealed class QueueMessages(
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
             key,
-            (record, _) => bulkChanges.RedriveAsync(queue.Cache, messageIds, max, record, cancellationToken),
+            (record, _) => bulkChanges.RedriveAsync(queue.Cache, messageIds, record, cancellationToken),
             CountIn
         );
     }

@@ -330,7 +330,7 @@ internal sealed class QueueRecipe(
         ArgumentNullException.ThrowIfNull(condition);
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
-            key?.WithReserve(),
+            key,
             (record, deadline) =>
                 changes.RemoveAsync(queue.Cache, queue.Enqueues.RequestExclusiveAccess, condition, record, deadline, cancellationToken),
             _ => RemoveResult.Removed

@@ -221,7 +221,7 @@ internal sealed class SemaphoreRecipe(
 
         Task<RemoveResult> Remove() =>
             idempotency.RunAsync(
-                key?.WithReserve(),
+                key,
                 (record, deadline) => TryRemoveAsync(resource, force, condition, record, deadline),
                 _ => RemoveResult.Removed
             );

@@ -10,14 +10,13 @@ namespace LockService.Store.Idempotency;
 /// </summary>
 /// <param name="Name">The record's path relative to <c>&lt;root&gt;/idempotency</c>: <c>&lt;shard&gt;/&lt;digest&gt;</c>.</param>
 /// <param name="Fingerprint">The hash of the request, in base64. It detects a key that is reused for a different request.</param>
-/// <param name="RetentionSeconds">How long the record is kept after its creation.</param>
 /// <param name="Account">The account that pays for the record, or null.</param>
-internal sealed record DeferredRecord(string Name, string Fingerprint, int RetentionSeconds, string? Account = null) : StoredRecord
+internal sealed record DeferredRecord(string Name, string Fingerprint, string? Account = null) : StoredRecord
 {
     /// <summary>Adds the creation of the record to a write.</summary>
     internal void AddTo(AtomicWrite write, string root, ReadOnlySpan<byte> outcome)
     {
-        byte[] data = RecordFormat.Encode(RetentionSeconds, Convert.FromBase64String(Fingerprint), outcome);
+        byte[] data = [.. Convert.FromBase64String(Fingerprint), .. outcome];
         using AtomicWrite.ChargeScope charge = write.ChargeTo(Account, QuotaClass.IdempotencyRecord);
         write.Create(PathIn(root), data, CreateMode.Persistent);
     }

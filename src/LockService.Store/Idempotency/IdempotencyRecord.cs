@@ -7,15 +7,14 @@ namespace LockService.Store.Idempotency;
 
 /// <summary>
 /// The znode that proves that a request with an idempotency key was applied, and holds its outcome. It is created in the same transaction
-/// as the request's effect, so while it exists, any other transaction for the same key fails. See <see cref="RecordFormat"/> for its data.
+/// as the request's effect, so while it exists, any other transaction for the same key fails. Its data is the request's fingerprint
+/// followed by the outcome as JSON, and never changes.
 /// </summary>
 /// <param name="parent">The path <c>&lt;root&gt;/idempotency</c>. Records are spread over its child directories, the shards.</param>
 /// <param name="request">The request.</param>
-/// <param name="defaultRetention">The retention if the request does not specify one.</param>
-internal sealed class IdempotencyRecord(string parent, KeyedRequest request, TimeSpan defaultRetention) : WritePart
+internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : WritePart
 {
     private readonly string? _account = StoreAccount.CurrentId;
-    private readonly int _retentionSeconds = (int)Math.Ceiling((request.Retention ?? defaultRetention).TotalSeconds);
 
     internal string ShardPath { get; } = $"{parent}/{request.Shard}";
 
@@ -43,11 +42,13 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request, Tim
     /// <summary>Adds the creation of the record to the write that has the request's effect.</summary>
     internal void AddTo(AtomicWrite write, ReadOnlySpan<byte> outcome)
     {
-        byte[] data = RecordFormat.Encode(_retentionSeconds, request.Fingerprint, IsProvisional ? [] : outcome);
+        byte[] data = [.. request.Fingerprint, .. IsProvisional ? [] : outcome];
         using AtomicWrite.ChargeScope charge = write.ChargeTo(_account, QuotaClass.IdempotencyRecord);
         if (data.Length > RecordTotals.SmallRecordBytes)
         {
-            write.Add(this, RecordFormat.LargeZnodeNotice(ShardPath));
+            // The RecordIndex reads hundreds of new records in one request, and with large records that response would be too large. A new
+            // version of the shard makes the index check the records' sizes first.
+            write.Add(this, new WriteOperation.SetData(ShardPath, default, -1));
         }
 
         write.Add(this, new WriteOperation.Create(Path, data, CreateMode.Persistent));
@@ -67,7 +68,7 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request, Tim
 
     /// <summary>Describes the record for storing with a waiter, so that the write that ends the wait can create it.</summary>
     internal DeferredRecord Defer() =>
-        new($"{request.Shard}/{request.Digest}", Convert.ToBase64String(request.Fingerprint), _retentionSeconds, _account);
+        new($"{request.Shard}/{request.Digest}", Convert.ToBase64String(request.Fingerprint), _account);
 
     /// <summary>Notes that another request's write has created the record from its <see cref="DeferredRecord"/>.</summary>
     internal void MarkCreated(long zxid) => Complete(new CommitResult(ErrorCode.Ok, -1, zxid));
@@ -75,15 +76,12 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request, Tim
     /// <summary>Extracts the outcome from the stored record.</summary>
     /// <exception cref="IdempotencyMismatchException">The record belongs to a different request with the same key.</exception>
     internal StoredOutcome OutcomeIn(NodeData node) =>
-        new(
-            RecordFormat.OutcomeOf(node.Data, request.Fingerprint) ?? throw new IdempotencyMismatchException(),
-            node.Stat,
-            RecordFormat.RetentionOf(node.Data.Span)
-        );
+        node.Data.Span.StartsWith(request.Fingerprint)
+            ? new StoredOutcome(node.Data[request.Fingerprint.Length..], node.Stat)
+            : throw new IdempotencyMismatchException();
 }
 
 /// <summary>The recorded outcome of a request.</summary>
 /// <param name="Json">The outcome as the recipe serialized it.</param>
 /// <param name="Stat">The record's stat. Its creation zxid and time are those of the request's effect.</param>
-/// <param name="Retention">The retention that the applied attempt asked for.</param>
-internal sealed record StoredOutcome(ReadOnlyMemory<byte> Json, Stat Stat, TimeSpan? Retention);
+internal sealed record StoredOutcome(ReadOnlyMemory<byte> Json, Stat Stat);

@@ -13,7 +13,7 @@ namespace LockService.Store.Idempotency;
 /// </summary>
 /// <remarks>
 /// <code>
-/// &lt;root&gt;/idempotency                    persistent; data: <see cref="RecordTotals"/>
+/// &lt;root&gt;/idempotency                    persistent; data: <see cref="RecordTotals"/> and <see cref="RecordAges"/>
 /// &lt;root&gt;/idempotency/&lt;shard&gt;            persistent; 256 shards, created on demand and never deleted
 /// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;digest&gt;   an <see cref="IdempotencyRecord"/>, deleted by the <see cref="RecordSweeper"/>
 /// </code>
@@ -29,7 +29,11 @@ namespace LockService.Store.Idempotency;
 /// </list>
 /// <para>
 /// Only effects are recorded, so a rejected request may be retried with the same key. Unknown outcomes need no handling here: of all
-/// transactions that create the same record, ZooKeeper applies at most one. The class is thread-safe.
+/// transactions that create the same record, ZooKeeper applies at most one.
+/// </para>
+/// <para>
+/// A request that only renews or ends a lease does not come here. A lease id is never reused, so its duplicate is harmless without a record,
+/// and a holder never depends on the budget for records. The class is thread-safe.
 /// </para>
 /// </remarks>
 internal sealed class IdempotentRequests(
@@ -156,7 +160,7 @@ internal sealed class IdempotentRequests(
                 IdempotencyRecord record = NewRecord(key);
                 try
                 {
-                    await quotas.CheckRecordCapacityAsync(key.MayUseReserve);
+                    await quotas.CheckRecordCapacityAsync();
                     T result = await AttemptAsync(attempt, record, deadline);
                     if (record.IsDone && !record.WasFound)
                     {
@@ -184,11 +188,6 @@ internal sealed class IdempotentRequests(
                 _retries.OnMissed();
             }
 
-            if (key.Retention is null && outcome.Retention < options.IdempotencyRetention)
-            {
-                await ExtendAsync(NewRecord(key));
-            }
-
             (T replayed, key.Replayed) = await replay(outcome, NewDeadline());
             return replayed;
         }
@@ -204,24 +203,7 @@ internal sealed class IdempotentRequests(
         }
     }
 
-    /// <summary>
-    /// Gives a record with a short retention the default retention. A client stops asking for the short one after it has abandoned an
-    /// attempt, because a stalled proxy may deliver that attempt later. The record must still exist then, whichever attempt created it.
-    /// </summary>
-    private async Task ExtendAsync(IdempotencyRecord record)
-    {
-        string path = record.Path + RecordFormat.ExtensionSuffix;
-        try
-        {
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, path, default, token), NewDeadline());
-        }
-        catch (StoreUnavailableException e) when (e.InnerException is RequestRejectedException)
-        {
-            // The store is full. The client must still learn that its request was applied.
-        }
-    }
-
-    private IdempotencyRecord NewRecord(KeyedRequest key) => new(_parent, key, options.IdempotencyRetention);
+    private IdempotencyRecord NewRecord(KeyedRequest key) => new(_parent, key);
 
     private async Task<T> AttemptAsync<T>(Func<IdempotencyRecord?, Deadline, Task<T>> attempt, IdempotencyRecord record, Deadline deadline)
     {

@@ -5,15 +5,11 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Idempotency;
 
 /// <summary>
-/// The <see cref="RecordSweeper"/>'s in-memory copy of the size and expiry time of every record. Each record is read once, and a shard is
+/// The <see cref="RecordSweeper"/>'s in-memory copy of the size and creation zxid of every record. Each record is read once, and a shard is
 /// listed only when its children have changed. The quota on records also bounds this index, which needs about 120 bytes per record. Not
 /// thread-safe.
 /// </summary>
-/// <remarks>
-/// A record's retention counts from the moment this instance first read it, on the monotonic clock. That is always after its creation, so
-/// no clock change and no failover can expire a record early.
-/// </remarks>
-internal sealed class RecordIndex(StoreReader store, CoordinationOptions options, TimeProvider clock)
+internal sealed class RecordIndex(StoreReader store, CoordinationOptions options)
 {
     private const int ShardsPerListing = 16;
     private const int MaxBytesPerRead = 2 * 1024 * 1024;
@@ -25,20 +21,8 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     /// <summary>The number of znodes in the index.</summary>
     internal int Count => _shards.Values.Sum(shard => shard.Entries.Count);
 
-    /// <summary>Frees the memory of the index.</summary>
+    /// <summary>Forgets all records, so that the next refresh reads them again.</summary>
     internal void Clear() => _shards.Clear();
-
-    /// <summary>
-    /// Makes the next refresh read every record again, because another sweeper may have deleted records that were then created again under
-    /// the same name. Records that turn out to be unchanged keep their expiry time.
-    /// </summary>
-    internal void Invalidate()
-    {
-        foreach (Shard shard in _shards.Values)
-        {
-            shard.Listed = null;
-        }
-    }
 
     /// <summary>Brings the index up to date.</summary>
     /// <param name="shardNames">The shards that exist.</param>
@@ -91,9 +75,10 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     }
 
     /// <summary>Adds up the records created up to <paramref name="zxid"/>, and finds those among them that have expired.</summary>
-    internal (RecordTotals Totals, List<ExpiredRecord> Expired) Scan(long zxid)
+    /// <param name="zxid">The result of <see cref="RefreshAsync"/>.</param>
+    /// <param name="expiredZxid">The zxid up to which records have expired.</param>
+    internal (RecordTotals Totals, List<ExpiredRecord> Expired) Scan(long zxid, long expiredZxid)
     {
-        long now = clock.GetTimestamp();
         (long count, long bytes) = (0, 0);
         List<ExpiredRecord> expired = [];
         foreach (Shard shard in _shards.Values)
@@ -105,11 +90,11 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
                     continue;
                 }
 
-                count += entry.RecordBytes is null ? 0 : 1;
-                bytes += entry.RecordBytes ?? 0;
-                if (entry.ExpiresAt <= now && !shard.Entries.ContainsKey(name + RecordFormat.ExtensionSuffix))
+                count++;
+                bytes += entry.DataBytes;
+                if (entry.CreatedZxid <= expiredZxid)
                 {
-                    expired.Add(new ExpiredRecord(shard.Path, name, entry.RecordBytes));
+                    expired.Add(new ExpiredRecord(shard.Path, name, entry.DataBytes));
                 }
             }
         }
@@ -173,20 +158,9 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
         for (int i = 0; i < records.Count; i++)
         {
             (Shard shard, string name, _) = records[i];
-            if (read.Error(i) != ErrorCode.Ok)
+            if (read.Error(i) == ErrorCode.Ok && read.Data(i) is { } node)
             {
-                shard.Entries.Remove(name);
-                continue;
-            }
-
-            NodeData node = read.Data(i)!;
-            if (!shard.Entries.TryGetValue(name, out Entry known) || known.CreatedZxid != node.Stat.CreatedZxid)
-            {
-                // Shards also hold znodes that are not idempotency records: extensions, and the results of a barrier's past rounds. Their
-                // data states no retention, so they get the default retention, and they are left out of the record totals.
-                TimeSpan? retention = RecordFormat.RetentionOf(node.Data.Span);
-                long expiresAt = Deadline.After(retention ?? options.IdempotencyRetention, clock).Timestamp;
-                shard.Entries[name] = new Entry(node.Stat.CreatedZxid, expiresAt, retention is null ? null : node.Data.Length);
+                shard.Entries[name] = new Entry(node.Stat.CreatedZxid, node.Data.Length);
             }
         }
     }
@@ -209,10 +183,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
             : throw new StoreUnavailableException("Another instance has taken over the expiry of idempotency records.");
     }
 
-    /// <param name="CreatedZxid">Distinguishes the record from an earlier one of the same name.</param>
-    /// <param name="ExpiresAt">A timestamp of the monotonic clock.</param>
-    /// <param name="RecordBytes">The size of the data, or null if the znode is not an idempotency record.</param>
-    private readonly record struct Entry(long CreatedZxid, long ExpiresAt, int? RecordBytes);
+    private readonly record struct Entry(long CreatedZxid, int DataBytes);
 
     private readonly record struct Unread(Shard Shard, string Name, int MaxBytes);
 
@@ -222,7 +193,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
 
         internal Dictionary<string, Entry> Entries { get; } = [];
 
-        /// <summary>The shard's stat at its last complete listing, or null if every entry must be read again.</summary>
+        /// <summary>The shard's stat at its last complete listing, or null before the first.</summary>
         internal Stat? Listed { get; set; }
 
         /// <summary>Drops the entries that are missing from a listing, and returns the names that have to be read.</summary>
@@ -234,13 +205,13 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
                 Entries.Keys.Except(names).ToList().ForEach(name => Entries.Remove(name));
             }
 
-            return Listed is null ? [.. names] : added;
+            return added;
         }
     }
 }
 
-/// <summary>A znode whose retention has passed.</summary>
+/// <summary>A record whose retention has passed.</summary>
 /// <param name="ShardPath">The path of its shard.</param>
 /// <param name="Name">Its name in the shard.</param>
-/// <param name="RecordBytes">The size of its data, or null if it is not an idempotency record and so not part of the totals.</param>
-internal readonly record struct ExpiredRecord(string ShardPath, string Name, int? RecordBytes);
+/// <param name="DataBytes">The size of its data.</param>
+internal readonly record struct ExpiredRecord(string ShardPath, string Name, int DataBytes);

@@ -1,3 +1,4 @@
+using System.Text;
 using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Quotas;
@@ -13,18 +14,15 @@ namespace LockService.Store.Idempotency;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>.</item>
+/// <item>Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>, and continue from the <see cref="RecordAges"/> in it.</item>
 /// <item>Refresh the <see cref="RecordIndex"/>.</item>
 /// <item>Delete the expired records. The same transaction writes the reduced totals to the parent, conditional on its version.</item>
-/// <item>Publish the totals if step 3 did not and they have changed, for example because records were added.</item>
+/// <item>Publish the totals and the ages if step 3 did not, unless there are no records and nothing has changed.</item>
 /// </list>
 /// <para>
 /// Every write of the sweeper checks the parent's version, so the writes of a former sweeper fail once a new sweeper has written the
 /// parent. Without that check, a delayed deletion could hit a new record that a client has created by reusing an expired key (the ABA
 /// problem), and a retry of that request would be applied twice.
-/// </para>
-/// <para>
-/// A newly elected instance does not know the age of the existing records, so after a failover they stay for up to twice their retention.
 /// </para>
 /// </remarks>
 internal sealed class RecordSweeper(
@@ -44,15 +42,9 @@ internal sealed class RecordSweeper(
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How long the index is kept after this instance stops being the elected one. An instance also loses that role briefly during a
-    /// reconnect. Dropping the index at once would then restart the retention of every record, because retention counts from when the index
-    /// first read the record.
-    /// </summary>
-    private static readonly TimeSpan s_indexKeptFor = TimeSpan.FromMinutes(5);
-
     private readonly string _parent = IdempotentRequests.PathOf(options.Root);
-    private readonly RecordIndex _index = new(store, options, clock);
+    private readonly RecordIndex _index = new(store, options);
+    private readonly RecordAges _ages = new(options.IdempotencyRetention, clock);
     private readonly BackgroundLoop _loop = new();
 
     /// <summary>
@@ -60,7 +52,6 @@ internal sealed class RecordSweeper(
     /// taken over the sweeper role. Null before the first write and while a write's outcome is unknown.
     /// </summary>
     private int? _claim;
-    private long _electedAt;
 
     /// <summary>Starts the loop, which sweeps whenever this instance is the elected one.</summary>
     internal void Start(Func<bool> isElected) =>
@@ -83,23 +74,25 @@ internal sealed class RecordSweeper(
             return;
         }
 
-        RecordTotals published = RecordTotals.Parse(parent.Data.Span);
         if (parent.Stat.Version != _claim)
         {
-            _index.Invalidate();
+            // Another sweeper may have deleted records that were then created again under the same name, so the index is useless.
+            _index.Clear();
+            _ages.Load(Encoding.ASCII.GetString(parent.Data.Span));
             await WriteParentAsync(parent.Data, parent.Stat.Version, cancellationToken);
         }
 
         long zxid = await _index.RefreshAsync(read.Children(1) ?? [], _claim!.Value, cancellationToken);
-        (RecordTotals totals, List<ExpiredRecord> expired) = _index.Scan(zxid);
+        _ages.Observe(zxid);
+        (RecordTotals totals, List<ExpiredRecord> expired) = _index.Scan(zxid, _ages.Expire());
         foreach (ExpiredRecord[] records in expired.Chunk(DeletesPerWrite))
         {
-            published = totals = await DeleteAsync(records, totals, cancellationToken);
+            totals = await DeleteAsync(records, totals, cancellationToken);
         }
 
-        if (totals != published)
+        if (expired.Count == 0 && (totals.Count > 0 || totals != RecordTotals.Parse(parent.Data.Span)))
         {
-            await WriteParentAsync(totals.ToBytes(), _claim.Value, cancellationToken);
+            await WriteParentAsync(Encode(totals), _claim.Value, cancellationToken);
         }
     }
 
@@ -110,14 +103,15 @@ internal sealed class RecordSweeper(
         await Task.Delay(s_interval * (1 + (_index.Count / RecordsPerInterval)), clock, stop);
         if (isElected())
         {
-            _electedAt = clock.GetTimestamp();
             await SweepAsync(stop);
         }
-        else if (_index.Count > 0 && clock.GetElapsedTime(_electedAt) > s_indexKeptFor)
+        else
         {
             Resign();
         }
     }
+
+    private byte[] Encode(RecordTotals totals) => Encoding.ASCII.GetBytes($"{totals.ToText()}\n{_ages.ToText()}");
 
     private void Resign()
     {
@@ -142,11 +136,11 @@ internal sealed class RecordSweeper(
     {
         RecordTotals remaining = totals with
         {
-            Count = totals.Count - records.Count(record => record.RecordBytes is not null),
-            DataBytes = totals.DataBytes - records.Sum(record => (long)(record.RecordBytes ?? 0)),
+            Count = totals.Count - records.Length,
+            DataBytes = totals.DataBytes - records.Sum(record => (long)record.DataBytes),
         };
         int version = _claim!.Value;
-        AtomicWrite write = new AtomicWrite(_parent).SetData(_parent, remaining.ToBytes(), version);
+        AtomicWrite write = new AtomicWrite(_parent) { IsExempt = true }.SetData(_parent, Encode(remaining), version);
         Array.ForEach(records, record => write.Delete($"{record.ShardPath}/{record.Name}", -1));
         _claim = null;
         CommitResult result = await pipelines.CommitAsync(write, cancellationToken);

@@ -30,13 +30,13 @@ internal static class FullDiskGuard
     }
 
     /// <summary>
-    /// Checks that the disk has space for an idempotency record. An ordinary request must leave <see cref="ProtectedBytes"/> free. A
-    /// request that renews, releases or deletes something (<paramref name="mayUseReserve"/>) must leave only half of that.
+    /// Checks that the disk has space for an idempotency record. Records may use half of <see cref="ProtectedBytes"/>, because a deletion
+    /// that would free space may have an idempotency key, and because records soon expire.
     /// </summary>
     /// <exception cref="QuotaExceededException">The disk is full and too little headroom is left.</exception>
-    internal static void AdmitRecord(bool mayUseReserve, long? headroom)
+    internal static void AdmitRecord(long? headroom)
     {
-        if (headroom < (mayUseReserve ? ProtectedBytes / 2 : ProtectedBytes))
+        if (headroom < ProtectedBytes / 2)
         {
             throw QuotaExceededException.DiskFull(StoreQuotas.RetryAfter, StoreAccount.CurrentId);
         }

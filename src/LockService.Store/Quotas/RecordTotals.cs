@@ -4,7 +4,7 @@ using System.Text;
 namespace LockService.Store.Quotas;
 
 /// <summary>
-/// The number and size of all idempotency records. The instance that deletes expired records publishes the totals as the data of
+/// The number and size of all idempotency records. The instance that deletes expired records publishes the totals as the first line of
 /// <c>&lt;root&gt;/idempotency</c>. ZooKeeper's quota statistics cannot provide these totals: the service already uses the statistics for
 /// its whole root, and ZooKeeper does not keep correct statistics for a subtree of a tree that it already counts.
 /// </summary>
@@ -24,13 +24,12 @@ internal readonly record struct RecordTotals(long Count, long DataBytes, long Zx
     /// <summary>Parses the znode's data; all zeros if nothing has been published yet.</summary>
     internal static RecordTotals Parse(ReadOnlySpan<byte> data)
     {
-        string[] fields = Encoding.ASCII.GetString(data).Split(' ');
+        string[] fields = Encoding.ASCII.GetString(data).Split('\n')[0].Split(' ');
         return fields.Length == 3 ? new(Number(fields[0]), Number(fields[1]), Number(fields[2])) : default;
 
         static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number : 0;
     }
 
     /// <summary>Formats the totals with a fixed width, so that a full store never rejects an update for growing the znode.</summary>
-    internal byte[] ToBytes() =>
-        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Count:D10} {DataBytes:D15} {Zxid:D19}"));
+    internal string ToText() => string.Create(CultureInfo.InvariantCulture, $"{Count:D10} {DataBytes:D15} {Zxid:D19}");
 }

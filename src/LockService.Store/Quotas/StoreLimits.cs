@@ -58,11 +58,6 @@ internal sealed class StoreLimits(CoordinationOptions options)
     internal long RecordBytes => (IsEmbedded ? MemoryBytes : UsableBytes) / 3;
 
     /// <summary>
-    /// Extra capacity above <see cref="RecordBytes"/> for the records of requests that renew, release or delete something.
-    /// </summary>
-    internal long RecordReserveBytes => RecordBytes / 16;
-
-    /// <summary>
     /// The maximum number of resources of one kind, such as counters. They are all children of one znode, and the store needs memory to
     /// list them: a ZooKeeper server allocates several times the size of the response, and the embedded store only the response itself.
     /// </summary>

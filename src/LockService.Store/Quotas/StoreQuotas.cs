@@ -34,7 +34,7 @@ internal sealed class StoreQuotas
     internal static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
     private const string RecordAdvice =
-        "To free records sooner, send a shorter Idempotency-Retention. Requests without an Idempotency-Key are not affected.";
+        "Records expire after the idempotency retention. Renewals, releases and requests without an Idempotency-Key are not affected.";
 
     private readonly string _root;
     private readonly Func<long?>? _diskHeadroom;
@@ -94,16 +94,14 @@ internal sealed class StoreQuotas
     /// late when the record is written: the record of a request that waits for a lock is created by the write that releases the lock, and a
     /// release must not be rejected.
     /// </summary>
-    /// <param name="mayUseReserve">True for a request that renews, releases or deletes something.</param>
     /// <inheritdoc cref="AdmitAsync" path="/exception"/>
-    internal async ValueTask CheckRecordCapacityAsync(bool mayUseReserve)
+    internal async ValueTask CheckRecordCapacityAsync()
     {
-        FullDiskGuard.AdmitRecord(mayUseReserve, _diskHeadroom?.Invoke());
+        FullDiskGuard.AdmitRecord(_diskHeadroom?.Invoke());
         if (_instances.IsKnown)
         {
             using var reservation = new Reservation();
-            long limit = Limits.RecordBytes + (mayUseReserve ? Limits.RecordReserveBytes : 0);
-            await ReserveRecordsAsync(reservation, StoreAccount.CurrentId, StoreLimits.RecordZnodeBytes, limit, CancellationToken.None);
+            await ReserveRecordsAsync(reservation, StoreAccount.CurrentId, StoreLimits.RecordZnodeBytes, CancellationToken.None);
         }
     }
 
@@ -137,7 +135,7 @@ internal sealed class StoreQuotas
 
                 if (cost.RecordBytes > 0)
                 {
-                    await ReserveRecordsAsync(reservation, cost.Account, cost.RecordBytes, Limits.RecordBytes, cancellationToken);
+                    await ReserveRecordsAsync(reservation, cost.Account, cost.RecordBytes, cancellationToken);
                 }
             }
 
@@ -241,12 +239,11 @@ internal sealed class StoreQuotas
         Reservation reservation,
         string? account,
         long bytes,
-        long limit,
         CancellationToken cancellationToken
     )
     {
         UsageMeter? own = Limited(account) is { } id ? _accounts.Records(id) : null;
-        var quota = new Quota("idempotency record bytes", limit, Usage.Records, own, RecordAdvice);
+        var quota = new Quota("idempotency record bytes", Limits.RecordBytes, Usage.Records, own, RecordAdvice);
         return ReserveAsync(reservation, quota, account, bytes, cancellationToken);
     }
 

@@ -6,8 +6,8 @@ using System.Text;
 namespace LockService.Store.Requests;
 
 /// <summary>
-/// Identifies a request that has an idempotency key. Within the <see cref="Retention"/>, a retry through any instance receives the first
-/// request's outcome instead of being applied again.
+/// Identifies a request that has an idempotency key. Within the <see cref="CoordinationOptions.IdempotencyRetention"/>, a retry through
+/// any instance receives the first request's outcome instead of being applied again.
 /// </summary>
 public sealed class KeyedRequest
 {
@@ -29,25 +29,13 @@ public sealed class KeyedRequest
         ArgumentOutOfRangeException.ThrowIfNotEqual(fingerprint.Length, SHA256.HashSizeInBytes);
         byte[] digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{scope}\0{key}"));
         Digest = Base64Url.EncodeToString(digest)[..DigestCharacters];
-        Shard = ShardOf(digest);
+        Shard = Convert.ToHexStringLower(digest.AsSpan(0, 1));
         Hash = BinaryPrimitives.ReadInt32LittleEndian(digest);
         _fingerprint = fingerprint[..FingerprintBytes].ToArray();
     }
 
-    /// <summary>
-    /// The minimum time for which the outcome is kept, counted from the request's effect and rounded up to whole seconds. Null, the
-    /// default, means <see cref="CoordinationOptions.IdempotencyRetention"/>. A retry does not change the retention of an existing record.
-    /// </summary>
-    public TimeSpan? Retention { get; init; }
-
     /// <summary>Whether the result was replayed from an earlier request. Set before the result is returned.</summary>
     public bool Replayed { get; internal set; }
-
-    /// <summary>
-    /// Whether the request's idempotency record may use the capacity that is reserved for renewals, releases and deletions. See
-    /// <see cref="WithReserve"/>.
-    /// </summary>
-    internal bool MayUseReserve { get; private set; }
 
     /// <summary>See <see cref="AsSingleWrite"/>.</summary>
     internal bool IsSingleWrite { get; private set; }
@@ -62,19 +50,6 @@ public sealed class KeyedRequest
     internal int Hash { get; }
 
     internal ReadOnlySpan<byte> Fingerprint => _fingerprint;
-
-    /// <summary>Maps a digest to one of the 256 shards.</summary>
-    internal static string ShardOf(ReadOnlySpan<byte> digest) => Convert.ToHexStringLower(digest[..1]);
-
-    /// <summary>
-    /// Marks this request as a renewal, release or deletion. A little capacity beyond the quota for idempotency records is reserved for
-    /// such requests, so that clients can keep their leases and free space even when that quota is exhausted.
-    /// </summary>
-    internal KeyedRequest WithReserve()
-    {
-        MayUseReserve = true;
-        return this;
-    }
 
     /// <summary>
     /// Marks this request as one that has no effect, and does not wait, before the write that creates or checks its idempotency record.

@@ -34,8 +34,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("extend", "leaseIds", "{}")]
     [InlineData("extend", "leaseMs", """{"leaseIds":["x"],"leaseMs":86400001}""")]
     [InlineData("extend", "ttlMs", """{"leaseIds":["x"],"ttlMs":1000}""")]
-    [InlineData("redrive", "max", """{"max":0}""")]
-    [InlineData("redrive", "max", """{"max":1000001}""")]
+    [InlineData("redrive", "max", """{"max":100}""")]
     [InlineData("redrive", "limit", """{"limit":1}""")]
     public async Task Invalid_field_is_named(string command, string member, string json) =>
         await RefusedAsync(await fixture.Caller.PostAsync($"{_queue}/{command}", json), member);

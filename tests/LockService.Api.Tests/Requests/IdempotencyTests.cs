@@ -57,52 +57,6 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
         Assert.Equal(1, again.Expect(200).Number("value"));
     }
 
-    [Theory]
-    [InlineData("30")]
-    [InlineData("600")]
-    public async Task Retention_within_the_range_is_accepted_and_is_not_part_of_the_fingerprint(string seconds)
-    {
-        (await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"), ("Idempotency-Retention", seconds))).Expect(200);
-
-        Answer retry = await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"));
-
-        Assert.Equal("true", retry.Expect(200).Headers["Idempotency-Replayed"]);
-    }
-
-    [Theory]
-    [InlineData("29")]
-    [InlineData("601")]
-    [InlineData("-60")]
-    [InlineData("60s")]
-    [InlineData("60.5")]
-    [InlineData("99999999999")]
-    public async Task Invalid_retention_is_rejected_with_the_range_and_changes_nothing(string seconds)
-    {
-        Answer answer = await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"), ("Idempotency-Retention", seconds));
-
-        string detail = answer.ExpectProblem(400, "invalid-request").Text("detail");
-        Assert.Contains($"from 30 to 600, but is '{seconds}'", detail, StringComparison.Ordinal);
-        Assert.Equal(1, (await PostAsync(_counter, "other")).Expect(200).Number("value"));
-    }
-
-    [Fact]
-    public async Task Retention_reaches_the_stored_record()
-    {
-        (await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "short"), ("Idempotency-Retention", "45"))).Expect(200);
-        (await PostAsync(_counter, "default")).Expect(200);
-
-        foreach ((string key, string seconds) in ((string, string)[])[("short", "45"), ("default", "600")])
-        {
-            byte[] digest = SHA256.HashData(
-                Encoding.UTF8.GetBytes($"\0POST\0/v1/counters/{{name}}/increment\0{_counter.Split('/')[3]}\0{key}")
-            );
-            string record = await fixture.Tree.TextAsync(
-                $"/lockservice/idempotency/{digest[0]:x2}/{Base64Url.EncodeToString(digest)[..22]}"
-            );
-            Assert.StartsWith($"{seconds} ", record, StringComparison.Ordinal);
-        }
-    }
-
     [Fact]
     public async Task Rejected_request_leaves_no_record()
     {

@@ -251,7 +251,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         IdempotencyRecord Used(string key = "used")
         {
-            records.Add(new IdempotencyRecord("/lockservice/idempotency", Key(key), TimeSpan.FromMinutes(10)));
+            records.Add(new IdempotencyRecord("/lockservice/idempotency", Key(key)));
             return records[^1];
         }
     }

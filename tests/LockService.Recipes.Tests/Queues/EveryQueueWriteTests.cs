@@ -159,7 +159,7 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
             case Change.Extension or Change.KeyedExtension:
                 return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, key, s_never));
             case Change.Redrive or Change.KeyedRedrive:
-                return $"{await instance.Queues.Messages.RedriveAsync("q", null, 100, key, s_never)}";
+                return $"{await instance.Queues.Messages.RedriveAsync("q", null, key, s_never)}";
             case Change.FirstSettings or Change.Settings or Change.KeyedSettings:
                 await instance.Queues.SetAsync("q", s_settings, StateCondition.None, key, s_never);
                 return "";

@@ -83,7 +83,7 @@ public sealed class QueueGroupTests
             }
 
             Assert.Empty(next);
-            Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, 9, null, s_never));
+            Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, null, s_never));
             LeasedMessage back = Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never));
             Assert.Equal(1, TestMessages.Number(back));
             Assert.Empty(await queues.AckAsync("q", [back.LeaseId], s_never));

@@ -247,7 +247,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         Assert.Empty(await instance.Queues.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, null, s_never));
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(4), s_never);
 
-        Assert.Equal(3, await instance.Queues.Messages.RedriveAsync("q", null, 3, null, s_never));
+        Assert.Equal(3, await instance.Queues.Messages.RedriveAsync("q", null, null, s_never));
 
         await Assert.ThrowsAsync<QueueFullException>(() => instance.Queues.EnqueueAsync("q", TestMessages.Bodies(5), s_never));
     }

@@ -50,7 +50,7 @@ public sealed class QueueMessageTests
             );
             Assert.Equal(dead.Deliveries.OrderBy(delivery => delivery.AtMs), dead.Deliveries);
             // A redrive resets the delivery count but keeps the history.
-            Assert.Equal(1, await queues.Messages.RedriveAsync("q", [id, "another"], 9, null, s_never));
+            Assert.Equal(1, await queues.Messages.RedriveAsync("q", [id, "another"], null, s_never));
             Assert.Equal(1, Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never)).DeliveryCount);
             Assert.Equal("reason 7", (await queues.Messages.FindAsync("q", id, s_never))!.Deliveries[^2].Reason);
         });

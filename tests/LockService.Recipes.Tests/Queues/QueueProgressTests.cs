@@ -166,7 +166,7 @@ public sealed class QueueProgressTests
                         await queues.Messages.PurgeAsync("q", null, null, default);
                         break;
                     case 12:
-                        await queues.Messages.RedriveAsync("q", null, 10, null, default);
+                        await queues.Messages.RedriveAsync("q", null, null, default);
                         break;
                     case 13:
                         var settings = new QueueSettings

@@ -118,7 +118,7 @@ public sealed class QueueRetryTests
             Task<long?> ChangeAsync(QueueRecipe queues) =>
                 request == "purge"
                     ? queues.Messages.PurgeAsync("q", null, Caller.Key(request, "key"), default)
-                    : queues.Messages.RedriveAsync("q", null, 1_000, Caller.Key(request, "key"), default);
+                    : queues.Messages.RedriveAsync("q", null, Caller.Key(request, "key"), default);
 
             async Task AddDeadLettersAsync(int count)
             {

@@ -61,7 +61,7 @@ public sealed class QueueTtlTests
             Assert.Null(await queues.Messages.FindAsync("q", id, default));
             Assert.Equal(MessageChange.NotFound, (await queues.Messages.ChangeAsync("q", id, TimeSpan.Zero, 7, null, default)).Change);
             Assert.Equal(MessageChange.NotFound, await queues.Messages.RemoveAsync("q", id, isForced: false, null, default));
-            Assert.Equal(0, await queues.Messages.RedriveAsync("q", null, 10, null, default));
+            Assert.Equal(0, await queues.Messages.RedriveAsync("q", null, null, default));
             Assert.Equal(0, await queues.Messages.PurgeAsync("q", null, null, default));
             Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
         });

@@ -14,6 +14,7 @@ using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Idempotency;
@@ -23,44 +24,23 @@ public sealed class RecordSweeperTests
 {
     private const string Records = "/lockservice/idempotency";
 
-    private static readonly TimeSpan s_default = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_retention = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_maxLateness = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public Task Each_record_is_kept_for_its_own_retention_and_deleted_at_most_5s_after_that_ends() =>
+    public Task Record_is_kept_for_two_minutes_and_deleted_at_most_5s_later() =>
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start();
-            await IncrementAsync(instance, "default", retention: null);
-            await IncrementAsync(instance, "short", s_short);
+            await IncrementAsync(instance, "k");
 
-            await site.PassAsync(s_short - s_moment);
-            Assert.Equal(2, await CountAsync(site));
-            await site.PassAsync(s_maxLateness);
-            Assert.Equal(1, await CountAsync(site));
-            await site.PassAsync(s_default - s_short - s_maxLateness);
-            Assert.Equal(1, await IncrementAsync(instance, "default", retention: null));
+            await site.PassAsync(s_retention - s_moment);
+            Assert.Equal(1, await IncrementAsync(instance, "k"));
             await site.PassAsync(s_maxLateness);
 
             Assert.Equal(0, await CountAsync(site));
-            Assert.Equal(3, await IncrementAsync(instance, "short", s_short));
-        });
-
-    [Fact]
-    public Task Retry_with_the_default_retention_extends_a_short_one_so_that_a_stalled_attempt_is_replayed() =>
-        Scenario.RunAsync(async site =>
-        {
-            (Coordination one, Coordination two) = (site.Start(), site.Start());
-            await IncrementAsync(one, "key", s_short);
-            await site.PassAsync(s_short / 2);
-            await IncrementAsync(two, "key", retention: null);
-
-            await site.PassAsync(s_default - s_moment);
-            Assert.Equal(1, await IncrementAsync(one, "key", retention: null));
-            await site.PassAsync(2 * s_maxLateness);
-            Assert.Equal(0, await CountAsync(site));
+            Assert.Equal(2, await IncrementAsync(instance, "k"));
         });
 
     [Fact]
@@ -68,21 +48,88 @@ public sealed class RecordSweeperTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            TimeSpan wait = TimeSpan.FromMinutes(5);
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
             LockGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
-            KeyedRequest key = Key("k", s_short);
-            Task waiting = second.Locks.AcquireAsync("l", options with { Wait = wait, Key = key }, default);
-            await site.PassAsync(4 * s_short);
+            KeyedRequest key = Key("k");
+            Task waiting = second.Locks.AcquireAsync("l", options with { Wait = 2 * s_retention, Key = key }, default);
+            await site.PassAsync(1.5 * s_retention);
 
-            await first.Locks.ReleaseAsync("l", held.LeaseId, null);
+            Assert.True(await first.Locks.ReleaseAsync("l", held.LeaseId));
             await waiting;
 
             string path = $"{Records}/{key.Shard}/{key.Digest}";
-            await site.PassAsync(s_short - s_moment);
+            await site.PassAsync(s_retention - s_moment);
             Assert.NotNull(await site.Observer.ExistsAsync(path));
             await site.PassAsync(s_maxLateness);
             Assert.Null(await site.Observer.ExistsAsync(path));
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public Task Age_of_each_record_survives_restarts(int restarts) =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            TimeSpan gap = TimeSpan.FromSeconds(30);
+            await IncrementAsync(instance, "old");
+            TimeSpan oldExpiresAt = site.Now + s_retention;
+            await site.PassAsync(gap);
+            await IncrementAsync(instance, "young");
+            for (int i = 0; i < restarts; i++)
+            {
+                await site.PassAsync(TimeSpan.FromSeconds(25));
+                await instance.DisposeAsync();
+                instance = site.Start();
+            }
+
+            TimeSpan lateness = (restarts + 1) * s_maxLateness;
+            await site.PassAsync(oldExpiresAt - s_moment - site.Now);
+            Assert.Equal(2, await CountAsync(site));
+            await site.PassAsync(lateness);
+            Assert.Equal(1, await CountAsync(site));
+            await site.PassAsync(oldExpiresAt + gap - s_moment - site.Now);
+            Assert.Equal(2, await IncrementAsync(instance, "young"));
+            await site.PassAsync(lateness);
+            Assert.Equal(0, await CountAsync(site));
+        });
+
+    [Fact]
+    public Task Time_in_which_no_instance_runs_does_not_age_a_record() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination first = site.Start();
+            await IncrementAsync(first, "k");
+            await site.PassAsync(s_retention / 2);
+            await first.DisposeAsync();
+            await site.PassAsync(10 * s_retention);
+
+            Coordination second = site.Start();
+            await site.PassAsync((s_retention / 2) - s_moment);
+
+            Assert.Equal(1, await IncrementAsync(second, "k"));
+        });
+
+    [Fact]
+    public Task Stored_ages_keep_their_size_under_a_steady_load_with_a_long_retention() =>
+        Scenario.RunAsync(async site =>
+        {
+            TimeSpan retention = TimeSpan.FromHours(24);
+            await using Coordination instance = site.StartWithoutUpkeep(options => options with { IdempotencyRetention = retention });
+            var clock = new FakeTimeProvider();
+            await using RecordSweeper sweeper = NewSweeper(instance, clock);
+            HashSet<int> sizes = [];
+
+            for (int i = 0; i < 200; i++)
+            {
+                await IncrementAsync(instance, $"{i}");
+                await sweeper.SweepAsync(default);
+                sizes.Add((await site.Observer.ExistsAsync(Records))!.Value.DataLength);
+                clock.Advance(retention / 150);
+            }
+
+            Assert.Single(sizes);
+            Assert.InRange(await CountAsync(site), 150, 155);
         });
 
     [Fact]
@@ -92,7 +139,7 @@ public sealed class RecordSweeperTests
             await using Coordination instance = site.StartWithoutUpkeep();
             var clock = new FaultyClock(site.Clock);
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
-            await IncrementAsync(instance, "k", s_short);
+            await IncrementAsync(instance, "k");
 
             foreach (int hours in (int[])[1, -2, 48, -100])
             {
@@ -111,16 +158,16 @@ public sealed class RecordSweeperTests
             await using Coordination instance = site.StartWithoutUpkeep();
             await using RecordSweeper former = NewSweeper(instance, site.Clock);
             await using RecordSweeper current = NewSweeper(instance, site.Clock);
-            await IncrementAsync(instance, "k", s_short);
+            await IncrementAsync(instance, "k");
             await former.SweepAsync(default);
             await current.SweepAsync(default);
-            await site.PassAsync(s_short);
+            await site.PassAsync(s_retention + s_moment);
             await current.SweepAsync(default);
-            Assert.Equal(2, await IncrementAsync(instance, "k", s_short));
+            Assert.Equal(2, await IncrementAsync(instance, "k"));
 
             await former.SweepAsync(default);
 
-            Assert.Equal(2, await IncrementAsync(instance, "k", s_short));
+            Assert.Equal(2, await IncrementAsync(instance, "k"));
         });
 
     [Fact]
@@ -132,10 +179,10 @@ public sealed class RecordSweeperTests
             await using Coordination near = site.StartWithoutUpkeep();
             await using RecordSweeper former = NewSweeper(distant, site.Clock);
             await using RecordSweeper current = NewSweeper(near, site.Clock);
-            await IncrementAsync(distant, "k", s_short);
+            await IncrementAsync(distant, "k");
             await current.SweepAsync(default);
             await former.SweepAsync(default);
-            await site.PassAsync(s_short);
+            await site.PassAsync(s_retention + s_moment);
             slow.Latency = TimeSpan.FromMilliseconds(200);
 
             // With a round trip of 400 ms, the former sweeper finishes its two reads after 800 ms, and its delete reaches ZooKeeper after 1
@@ -144,26 +191,10 @@ public sealed class RecordSweeperTests
             Task delayed = former.SweepAsync(default);
             await site.PassAsync(TimeSpan.FromMilliseconds(850));
             await current.SweepAsync(default);
-            Assert.Equal(2, await IncrementAsync(near, "k", s_short));
+            Assert.Equal(2, await IncrementAsync(near, "k"));
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => delayed);
-            Assert.Equal(2, await IncrementAsync(near, "k", s_short));
-        });
-
-    [Fact]
-    public Task Records_left_by_a_stopped_instance_are_deleted_by_its_successor() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination first = site.Start();
-            await IncrementAsync(first, "k", s_short);
-            await site.PassAsync(s_short / 2);
-            await first.DisposeAsync();
-            site.Start();
-
-            await site.PassAsync((s_short / 2) - s_moment);
-            Assert.Equal(1, await CountAsync(site));
-            await site.PassAsync((s_short / 2) + s_maxLateness);
-            Assert.Equal(0, await CountAsync(site));
+            Assert.Equal(2, await IncrementAsync(near, "k"));
         });
 
     [Fact]
@@ -180,15 +211,15 @@ public sealed class RecordSweeperTests
             ];
             for (int i = 0; i < 10; i++)
             {
-                await instance.Transactions.RunAsync([], read, [], Key($"large{i}", s_short), default);
+                await instance.Transactions.RunAsync([], read, [], Key($"large{i}"), default);
             }
 
-            await Task.WhenAll(Enumerable.Range(0, 3_000).Select(i => IncrementAsync(instance, $"{i}", s_short)));
+            await Task.WhenAll(Enumerable.Range(0, 3_000).Select(i => IncrementAsync(instance, $"{i}")));
             await site.PassAsync(s_maxLateness);
 
             Stat?[] stats = await Task.WhenAll((await ListAsync(site)).Select(path => site.Observer.ExistsAsync(path)));
             Assert.Equal((3_010, stats.Sum(stat => stat!.Value.DataLength)), await TotalsAsync(site));
-            await site.PassAsync(s_short);
+            await site.PassAsync(s_retention);
             Assert.Equal(0, await CountAsync(site));
             Assert.Equal((0, 0), await TotalsAsync(site));
         });
@@ -199,7 +230,7 @@ public sealed class RecordSweeperTests
         {
             const string Markers = "/lockservice/commit";
             Coordination instance = site.Start();
-            await IncrementAsync(instance, "k", s_short);
+            await IncrementAsync(instance, "k");
             await site.PassAsync(s_moment);
             await site.Observer.CreateAsync("/lockservice/instances/zzalive");
             foreach (string name in (string[])["zzalive-0.0", "crashed-0.3", "disconnected-0.0"])
@@ -207,10 +238,10 @@ public sealed class RecordSweeperTests
                 await site.Observer.CreateAsync($"{Markers}/{name}");
             }
 
-            await site.PassAsync(s_default - s_moment);
+            await site.PassAsync(s_retention - s_moment);
             Assert.NotNull(await site.Observer.ExistsAsync($"{Markers}/crashed-0.3"));
             await site.Observer.SetDataAsync($"{Markers}/disconnected-0.0", default, -1);
-            await site.PassAsync(TimeSpan.FromMinutes(3));
+            await site.PassAsync(s_retention - s_moment);
 
             IEnumerable<string> left = (await site.Observer.GetChildrenAsync(Markers))!.Names;
             Assert.Equal(
@@ -228,10 +259,10 @@ public sealed class RecordSweeperTests
             NullLogger<RecordSweeper>.Instance
         );
 
-    private static KeyedRequest Key(string key, TimeSpan? retention) => new("test", key, new byte[32]) { Retention = retention };
+    private static KeyedRequest Key(string key) => new("test", key, new byte[32]);
 
-    private static async Task<long> IncrementAsync(Coordination instance, string key, TimeSpan? retention) =>
-        (await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key, retention) }, default)).Value;
+    private static async Task<long> IncrementAsync(Coordination instance, string key) =>
+        (await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default)).Value;
 
     private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualSite site)
     {

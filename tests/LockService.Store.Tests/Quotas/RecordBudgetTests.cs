@@ -92,63 +92,48 @@ public sealed class RecordBudgetTests
         });
 
     [Fact]
-    public Task Renewals_and_releases_with_a_key_use_a_reserve_that_is_itself_limited() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = Start(site);
-            LockGrant first = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("first", s_lock, default));
-            LockGrant second = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("second", s_lock, default));
-            QuotaExceededException budget = await FillAsync(null, i => IncrementAsync(instance, i));
-
-            Assert.True(await instance.Locks.ReleaseAsync("first", first.LeaseId, Key(-1)));
-            QuotaExceededException reserve = await FillAsync(null, i =>
-                instance.Locks.RenewAsync("second", second.LeaseId, null, Key(-2 - i), default)
-            );
-
-            Assert.Equal(budget.Limit + (budget.Limit / 16), reserve.Limit);
-            Assert.True(await instance.Locks.ReleaseAsync("second", second.LeaseId, null));
-        });
-
-    [Fact]
-    public Task One_principal_sustains_63_writes_per_second_with_60s_retention_in_a_store_of_12_MiB() => SustainAsync(divisor: 32);
+    public Task One_principal_sustains_35_writes_per_second_across_a_restart_in_a_16th_of_the_default_heap() => SustainAsync(divisor: 16);
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task One_principal_sustains_2000_writes_per_second_with_60s_retention_in_a_store_of_384_MiB() => SustainAsync(divisor: 1);
+    public Task One_principal_sustains_550_writes_per_second_across_a_restart_in_the_default_heap() => SustainAsync(divisor: 1);
 
     /// <summary>
-    /// Sends keyed increments at a steady rate for more than twice their retention, and checks that none is rejected. The rate of 2,000 per
-    /// second and the store size of 384 MiB are both divided by <paramref name="divisor"/>.
+    /// Sends keyed increments at a steady rate for twice their retention, restarts the instance when the records have reached their steady
+    /// size, and checks that none is rejected. The rate and the usable part of the heap are both divided by <paramref name="divisor"/>.
     /// </summary>
     private static Task SustainAsync(int divisor) =>
         Scenario.RunAsync(async site =>
         {
-            int megabytes = 384 / divisor;
-            int perSecond = (int)Math.Ceiling(2_000.0 / divisor);
-            // InProcess is set only to select the limits of the embedded store. It is never called, because the site opens the sessions.
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes, InProcess = () => Stream.Null });
+            const int ServerOverheadMegabytes = 24;
+            int megabytes = ServerOverheadMegabytes + (int)Math.Ceiling((512.0 - ServerOverheadMegabytes) / divisor);
+            int perSecond = (int)Math.Ceiling(550.0 / divisor);
+            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes });
             StoreAccount.Current = Greedy;
 
-            for (int second = 0; second < 140; second++)
+            for (int second = 0; second < 240; second++)
             {
                 Task tick = site.PassAsync(TimeSpan.FromSeconds(1));
-                await Task.WhenAll(
-                    Enumerable.Range(second * perSecond, perSecond).Select(i => IncrementAsync(instance, i, retentionSeconds: 60))
-                );
+                if (second == 130)
+                {
+                    await instance.DisposeAsync();
+                    instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes });
+                }
+
+                await Task.WhenAll(Enumerable.Range(second * perSecond, perSecond).Select(i => IncrementAsync(instance, i)));
                 await tick;
             }
 
-            Assert.InRange(site.Now.TotalSeconds, 140, 141);
-            Assert.Equal(140 * perSecond, (await instance.Counters.GetAsync("c", default))!.Value);
+            Assert.InRange(site.Now.TotalSeconds, 240, 243);
+            Assert.Equal(240 * perSecond, (await instance.Counters.GetAsync("c", default))!.Value);
         });
 
     private static Coordination Start(VirtualSite site) => site.Start(options => options with { ZooKeeperMegabytes = 8 });
 
-    private static KeyedRequest Key(int number, int retentionSeconds = 600) =>
-        new("test", $"{number}", new byte[32]) { Retention = TimeSpan.FromSeconds(retentionSeconds) };
+    private static KeyedRequest Key(int number) => new("test", $"{number}", new byte[32]);
 
-    private static Task<IncrementResult> IncrementAsync(Coordination instance, int key, int retentionSeconds = 600) =>
-        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key, retentionSeconds) }, default);
+    private static Task<IncrementResult> IncrementAsync(Coordination instance, int key) =>
+        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default);
 
     private static Task<IReadOnlyList<string>> EnqueueAsync(Coordination instance) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(Json(10_000))], null, default);

@@ -11,25 +11,24 @@ namespace LockService.Recipes.Queues.Administration;
 
 /// <summary>
 /// Redrives or purges many messages, oldest first, in writes of bounded size. The idempotency record is created with the last write, so a
-/// retry after a partial failure processes the remaining messages. The earlier writes check that the record does not exist.
+/// retry after a partial failure processes the remaining messages. The earlier writes check that the record does not exist. There is no
+/// limit on the number of messages, because a retry could not know how much of such a limit the first attempt had used.
 /// </summary>
 internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers ttls, QueueStore store)
 {
     /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
     /// <param name="queue">The queue.</param>
     /// <param name="messageIds">The dead letters to redrive; null for all.</param>
-    /// <param name="max">The maximum number of messages to redrive.</param>
     /// <param name="record">The idempotency record to create with the last write; null for none.</param>
     /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
     internal Task<long?> RedriveAsync(
         CachedQueue queue,
         IReadOnlyList<string>? messageIds,
-        long max,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
     ) =>
-        ChangeAsync(queue, [MessageState.Dead], messageIds, max, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
+        ChangeAsync(queue, [MessageState.Dead], messageIds, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
 
     /// <summary>Deletes the messages that are in one of the given states when their segment is read.</summary>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
@@ -38,13 +37,12 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         MessageState[] states,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
-    ) => ChangeAsync(queue, states, messageIds: null, long.MaxValue, _ => null, record, cancellationToken);
+    ) => ChangeAsync(queue, states, messageIds: null, _ => null, record, cancellationToken);
 
     private async Task<long?> ChangeAsync(
         CachedQueue queue,
         MessageState[] states,
         IReadOnlyList<string>? messageIds,
-        long max,
         Func<DeliveryRecord?, DeliveryRecord?> next,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
@@ -78,11 +76,7 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
                 )
                     .Where(message => wanted?.Contains(message.Name) != false)
                     .Select(message => new DeliveryTransition(message, next(message.Delivery?.Record)));
-                foreach (
-                    DeliveryTransition[] chunk in found
-                        .Take((int)Math.Min(SegmentName.Size, max - done - last.Length))
-                        .Chunk(TransitionWriter.MaxPerWrite)
-                )
+                foreach (DeliveryTransition[] chunk in found.Chunk(TransitionWriter.MaxPerWrite))
                 {
                     await MoveAsync(last);
                     last = chunk;
