@@ -1,6 +1,4 @@
 using LockService.Recipes.Counters;
-using LockService.Recipes.Leases;
-using LockService.Recipes.Locks;
 using LockService.Recipes.Queues;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
@@ -10,16 +8,6 @@ namespace LockService.Recipes.Testing;
 /// <summary>Overloads without an idempotency key, which most tests use.</summary>
 internal static class UnkeyedCalls
 {
-    internal static Task<LockGrant?> RenewAsync(
-        this LockRecipe locks,
-        string name,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    ) => locks.RenewAsync(name, leaseId, ttl, null, cancellationToken);
-
-    internal static Task<bool> ReleaseAsync(this LockRecipe locks, string name, string leaseId) => locks.ReleaseAsync(name, leaseId, null);
-
     internal static Task<CounterState?> SetAsync(
         this CounterRecipe counters,
         string name,
@@ -59,11 +47,4 @@ internal static class UnkeyedCalls
         TimeSpan lease,
         CancellationToken cancellationToken
     ) => queues.DequeueAsync(name, max, wait, lease, null, cancellationToken);
-
-    internal static Task<IReadOnlyList<string>> AckAsync(
-        this QueueRecipe queues,
-        string name,
-        IReadOnlyList<string> leaseIds,
-        CancellationToken cancellationToken
-    ) => queues.AckAsync(name, leaseIds, null, cancellationToken);
 }

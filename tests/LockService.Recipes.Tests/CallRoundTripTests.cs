@@ -41,7 +41,7 @@ public sealed class CallRoundTripTests
                 {
                     "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default),
                     "enqueue" => instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], key, default),
-                    _ => instance.Locks.RenewAsync("l", grant.LeaseId, null, key, default),
+                    _ => instance.Locks.RenewAsync("l", grant.LeaseId, null, default),
                 };
                 await calling;
                 counts.Add(RoundTripsSince(site, began));
@@ -64,7 +64,7 @@ public sealed class CallRoundTripTests
                 LockGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", options, default));
                 acquires.Add(RoundTripsSince(site, began));
                 began = site.Now;
-                Assert.True(await instances[1].Locks.ReleaseAsync("l", grant.LeaseId, TestKeys.Request($"release-{i}")));
+                Assert.True(await instances[1].Locks.ReleaseAsync("l", grant.LeaseId));
                 releases.Add(RoundTripsSince(site, began));
             }
 
@@ -114,7 +114,7 @@ public sealed class CallRoundTripTests
                                 instances[client % count].Locks.AcquireAsync("l", options, default)
                             );
                             grants.Add(site.Now);
-                            await instances[client % count].Locks.ReleaseAsync("l", grant.LeaseId, TestKeys.Request($"key-{++keys}"));
+                            await instances[client % count].Locks.ReleaseAsync("l", grant.LeaseId);
                         }
                     })
             );
@@ -194,8 +194,8 @@ public sealed class CallRoundTripTests
                     default
                 ));
             string lease = Assert.IsType<AcquireResult.Granted>(acquired).Grant.LeaseId;
-            Assert.NotNull(await MeasureAsync("renew", (instance, key) => instance.Locks.RenewAsync("l", lease, null, key, default)));
-            Assert.True(await MeasureAsync("release", (instance, key) => instance.Locks.ReleaseAsync("l", lease, key)));
+            Assert.NotNull(await MeasureAsync("renew", (instance, _) => instance.Locks.RenewAsync("l", lease, null, default)));
+            Assert.True(await MeasureAsync("release", (instance, _) => instance.Locks.ReleaseAsync("l", lease)));
             await MeasureAsync("increment", (instance, key) =>
                 instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default)
             );
@@ -205,7 +205,7 @@ public sealed class CallRoundTripTests
             LeasedMessage message = Assert.Single(
                 await MeasureAsync("dequeue", (instance, key) => instance.Queues.DequeueAsync("q", 1, minute, minute, key, default))
             );
-            Assert.Empty(await MeasureAsync("ack", (instance, key) => instance.Queues.AckAsync("q", [message.LeaseId], key, default)));
+            Assert.Empty(await MeasureAsync("ack", (instance, _) => instance.Queues.AckAsync("q", [message.LeaseId], default)));
         }
 
         return string.Join(

@@ -171,10 +171,10 @@ public sealed class SuspectedCallerTests
             await (
                 kind switch
                 {
-                    "permits" => instance.Semaphores.ReleaseAsync("x", lease, null),
-                    "lead" => instance.Elections.ResignAsync("x", lease, null),
-                    "once loader" => instance.Once.ReleaseAsync("x", lease, null),
-                    _ => instance.Locks.ReleaseAsync("x", lease, null),
+                    "permits" => instance.Semaphores.ReleaseAsync("x", lease),
+                    "lead" => instance.Elections.ResignAsync("x", lease),
+                    "once loader" => instance.Once.ReleaseAsync("x", lease),
+                    _ => instance.Locks.ReleaseAsync("x", lease),
                 }
             )
         );

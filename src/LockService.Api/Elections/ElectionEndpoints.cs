@@ -35,10 +35,10 @@ internal static class ElectionEndpoints
             .MapPost("/{name}/renew", RenewAsync)
             .WithName("renewLeadership")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
-        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         elections
             .MapDelete("/{name}", DeposeAsync)
             .WithName("deposeLeader")
@@ -94,7 +94,7 @@ internal static class ElectionEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        return OkOrLeaseLost(await elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken));
+        return OkOrLeaseLost(await elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken));
     }
 
     /// <summary>Change the leader's value</summary>
@@ -113,7 +113,7 @@ internal static class ElectionEndpoints
     /// <summary>Resign leadership</summary>
     /// <remarks>Ends the leader's lease, and elects the first waiting candidate.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ReleaseRequest> command, ElectionRecipe elections) =>
-        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+        await elections.ResignAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Depose the leader</summary>
     /// <remarks>

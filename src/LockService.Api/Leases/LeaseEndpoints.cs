@@ -24,8 +24,8 @@ internal static class LeaseEndpoints
             .WithMetadata(LeaseExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);
-        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
-        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
+        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         leases.MapGet("/revoked", ListenToRevokedAsync).WithName("listenToRevokedLeases").WithProblems(ProblemKind.TooManyWaiters);
         leases.MapMethods($"/{{{LeaseIdInPath.Parameter}}}", Methods.GetAndHead, GetAsync).WithName("getLease").AllowStaleReads();
         leases
@@ -47,7 +47,7 @@ internal static class LeaseEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        RenewedLeases leases = await manyLeases.RenewAsync(command.Body.LeaseIds, ttl, command.Key, cancellationToken);
+        RenewedLeases leases = await manyLeases.RenewAsync(command.Body.LeaseIds, ttl, cancellationToken);
         return TypedResults.Ok(leases.ToReply());
     }
 
@@ -59,7 +59,7 @@ internal static class LeaseEndpoints
     /// </remarks>
     private static async Task<Ok<ReleaseLeasesReply>> ReleaseAsync(NamelessCommand<ReleaseLeasesRequest> command, ManyLeases manyLeases)
     {
-        ReleasedLeases leases = await manyLeases.ReleaseAsync(command.Body.LeaseIds, command.Key);
+        ReleasedLeases leases = await manyLeases.ReleaseAsync(command.Body.LeaseIds);
         return TypedResults.Ok(new ReleaseLeasesReply(leases.Released, leases.Lost));
     }
 

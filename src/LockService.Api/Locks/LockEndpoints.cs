@@ -27,12 +27,12 @@ internal static class LockEndpoints
             .WithPermission("locks");
         locks.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listLocks").AllowStaleReads();
         locks.MapPost("/{name}/acquire", AcquireAsync).WithName("acquireLock").WithCommandProblems().WithWaiting().TakingIdempotencyKeys();
-        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         locks
             .MapPost("/{name}/release", ReleaseAsync)
             .WithName("releaseLock")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         locks
             .MapPost("/{name}/verify", VerifyAsync)
@@ -123,7 +123,7 @@ internal static class LockEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        LockGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
@@ -131,10 +131,10 @@ internal static class LockEndpoints
     /// <remarks>
     /// Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. If the lease has a
     /// `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if
-    /// the lease has already ended.
+    /// the lease has already ended, also for the retry of a release that was applied.
     /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>
-        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key, command.Body.Reopen)
+        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Body.Reopen)
             ? TypedResults.NoContent()
             : new LeaseLost();
 

@@ -47,13 +47,13 @@ internal static class QueueEndpoints
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys();
-        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
-        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
+        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         queues
             .MapPost("/{name}/extend", ExtendAsync)
             .WithName("extendMessages")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         queues
             .MapPost("/{name}/pause", PauseAsync)
@@ -230,7 +230,8 @@ internal static class QueueEndpoints
     /// <summary>Acknowledge messages</summary>
     /// <remarks>
     /// Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that
-    /// lease has ended, the response is 410 `lease-lost`, with the same `lost` field.
+    /// lease has ended, the response is 410 `lease-lost`, with the same `lost` field. The retry of an acknowledgement that was applied also
+    /// reports its leases as lost.
     /// </remarks>
     private static async Task<Results<Ok<AckReply>, LeaseLost>> AckAsync(
         Command<AckRequest> command,
@@ -239,7 +240,7 @@ internal static class QueueEndpoints
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        IReadOnlyList<string> lost = await queues.AckAsync(command.Name, leases, command.Key, cancellationToken);
+        IReadOnlyList<string> lost = await queues.AckAsync(command.Name, leases, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new AckReply(leases.Length - lost.Count, lost));
@@ -263,7 +264,6 @@ internal static class QueueEndpoints
             command.Name,
             leases,
             delay,
-            command.Key,
             cancellationToken,
             command.Body.Reason
         );
@@ -285,7 +285,7 @@ internal static class QueueEndpoints
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? lease = command.Body.LeaseMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await queues.ExtendAsync(command.Name, leases, lease, command.Key, cancellationToken);
+        IReadOnlyList<string> lost = await queues.ExtendAsync(command.Name, leases, lease, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new ExtendReply(leases.Length - lost.Count, lost));

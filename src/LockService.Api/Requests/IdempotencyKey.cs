@@ -140,7 +140,7 @@ internal readonly record struct KeyInHeader(KeyedRequest? Request)
     }
 }
 
-/// <summary>Endpoint metadata: the handler passes the idempotency key to its recipe.</summary>
+/// <summary>Endpoint metadata: a retry with the same idempotency key is safe.</summary>
 internal sealed record TakesIdempotencyKey;
 
 /// <summary>Declares support for idempotency keys on an endpoint.</summary>
@@ -168,4 +168,18 @@ internal static class IdempotencyKeyExtensions
             )
             .WithProblem<IdempotencyInProgressException>(inProgress ?? ProblemKind.IdempotencyInProgress)
             .WithProblems(ProblemKind.IdempotencyMismatch);
+
+    /// <summary>
+    /// Accepts an idempotency key on an endpoint that only renews or ends a lease, so that a client can send a key with every write.
+    /// </summary>
+    internal static RouteHandlerBuilder IgnoringIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
+        endpoint.WithMetadata(
+            new TakesIdempotencyKey(),
+            new ParameterMetadata(
+                ParameterLocation.Header,
+                IdempotencyKey.Header,
+                "Accepted and ignored: this operation is safe to repeat without a key. If the first attempt ended the lease, its retry reports the lease as lost.",
+                new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
+            )
+        );
 }

@@ -37,13 +37,13 @@ internal static class SemaphoreEndpoints
             .MapPost("/{name}/renew", RenewAsync)
             .WithName("renewPermits")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         semaphores
             .MapPost("/{name}/release", ReleaseAsync)
             .WithName("releasePermits")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         semaphores.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getSemaphore").AllowStaleReads();
         semaphores.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listSemaphores").AllowStaleReads();
@@ -125,14 +125,14 @@ internal static class SemaphoreEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        PermitGrant? grant = await semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        PermitGrant? grant = await semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
     /// <summary>Release permits</summary>
     /// <remarks>Ends the lease. Waiters get the permits immediately.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, SemaphoreRecipe semaphores) =>
-        await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+        await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Get a semaphore's holders and waiters</summary>
     /// <remarks>

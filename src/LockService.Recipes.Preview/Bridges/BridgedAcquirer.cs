@@ -183,7 +183,7 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     internal int VersionOf(LeaseRequest request) => observer.Known(request.Lease.Path)?.Version ?? 0;
 
     internal Task<LockGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
-        renewer.RenewAsync(request.Lease, terms, record, pipelines.NewDeadline(), CancellationToken.None);
+        renewer.RenewAsync(request.Lease, terms.WithRecord(record, request.Lease), pipelines.NewDeadline(), CancellationToken.None);
 
     /// <summary>
     /// Releases the lease, unless its idempotency record was written: a retry may then have returned the lease to the client. The record is

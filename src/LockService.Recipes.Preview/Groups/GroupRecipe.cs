@@ -74,7 +74,7 @@ internal sealed class GroupRecipe(
     /// <returns>The lease; null if an earlier request with the same idempotency key has joined and its lease has ended.</returns>
     /// <exception cref="GroupFullException">The group has <see cref="MaxMembers"/> members. Nothing was changed.</exception>
     /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace. Nothing was changed.</exception>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<MemberLease?> JoinAsync(string name, JoinOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -91,10 +91,10 @@ internal sealed class GroupRecipe(
     /// <param name="leaseId">The member's lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
     /// <param name="data">New JSON data for the member, at most <see cref="MaxDataBytes"/> bytes; null keeps the current data.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="key">The idempotency key; null for none. Ignored without <paramref name="data"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<MemberLease?> RenewAsync(
         string name,
         string leaseId,
@@ -109,11 +109,11 @@ internal sealed class GroupRecipe(
         if (lease is not null && data is { } newData)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(newData.Length, MaxDataBytes, nameof(data));
-            if (await reader.FindMemberAsync(lease, cancellationToken) is var (member, record))
+            if (await reader.FindMemberAsync(lease, cancellationToken) is var (member, stored))
             {
                 terms = terms with
                 {
-                    ExtraOperations = write => record.AddDataUpdate(write, lease.Resource, member, GroupState.ToText(newData)),
+                    ExtraOperations = write => stored.AddDataUpdate(write, lease.Resource, member, GroupState.ToText(newData)),
                 };
             }
             else
@@ -122,17 +122,19 @@ internal sealed class GroupRecipe(
             }
         }
 
-        LockGrant? grant = await leases.RenewAsync(lease, terms, key, cancellationToken);
+        // A late duplicate of a renewal with data could overwrite newer data, so only that kind needs a record.
+        LockGrant? grant = await leases.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
+            leases.RenewAsync(lease, lease is null ? terms : terms.WithRecord(record, lease), cancellationToken)
+        );
         return grant is null ? null : MemberLease.Of(grant, await reader.ReadGenerationAsync(grant));
     }
 
     /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
-    /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
     /// <returns>False if the lease has already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> LeaveAsync(string name, string leaseId, KeyedRequest? key) => leases.ReleaseAsync(leases.Find(name, leaseId), key);
+    public Task<bool> LeaveAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
 
     /// <summary>Removes a member by name, which revokes its lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
@@ -144,7 +146,7 @@ internal sealed class GroupRecipe(
     /// lookup and the revocation are not atomic. If the member rejoins with a new lease in between, the revocation finds nothing, and the
     /// removal starts again with the new lease.
     /// </remarks>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key)
     {
         LeaseResource group = leases.Resource(name);
@@ -196,7 +198,7 @@ internal sealed class GroupRecipe(
     /// <param name="cancellationToken">Stops waiting for the result. The request may still be applied.</param>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<AssignmentResult> AssignAsync(
         string name,
         string leaseId,

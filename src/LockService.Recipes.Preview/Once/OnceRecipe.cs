@@ -83,7 +83,7 @@ internal sealed class OnceRecipe(
     /// <param name="request">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Cancels the request before the transaction starts.</param>
     /// <returns>False if the lease has ended or never existed, in which case nothing was published.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<bool> PublishAsync(
         string key,
         string leaseId,
@@ -111,13 +111,12 @@ internal sealed class OnceRecipe(
         string name,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken cancellationToken
-    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), key, cancellationToken);
+    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases the loader's lease without publishing a value. The next waiter becomes the loader.</summary>
     /// <inheritdoc cref="LockRecipe.ReleaseAsync"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) => leases.ReleaseAsync(leases.Find(name, leaseId), key);
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
 
     /// <summary>Deletes the value and revokes the lease of any current loader, whose result may be based on outdated input.</summary>
     /// <param name="key">The name of the value.</param>
@@ -228,7 +227,7 @@ internal sealed class OnceRecipe(
     }
 
     /// <summary>Releases, in the background, a lease that is not returned to any client.</summary>
-    private void ReleaseInBackground(LockGrant grant) => cleanups.Run(() => leases.ReleaseAsync(leases.Find(grant.LeaseId), key: null));
+    private void ReleaseInBackground(LockGrant grant) => cleanups.Run(() => leases.ReleaseAsync(leases.Find(grant.LeaseId)));
 }
 
 /// <summary>

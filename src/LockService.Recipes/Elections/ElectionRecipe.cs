@@ -94,7 +94,6 @@ internal sealed class ElectionRecipe(
     /// <param name="name">The election.</param>
     /// <param name="leaseId">The lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
@@ -102,11 +101,10 @@ internal sealed class ElectionRecipe(
         string name,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
-        LockGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), key, cancellationToken);
+        LockGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
         return grant is null ? null : await WithValueAsync(grant, value: null);
     }
 
@@ -117,7 +115,7 @@ internal sealed class ElectionRecipe(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The value may still be changed.</param>
     /// <returns>The lease; null if it has ended or never existed, in which case nothing was changed.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task<Leadership?> ProclaimAsync(
         string name,
         string leaseId,
@@ -165,15 +163,14 @@ internal sealed class ElectionRecipe(
     /// <summary>Releases the leader's lease, and elects the first waiting candidate. Cannot be cancelled.</summary>
     /// <param name="name">The election.</param>
     /// <param name="leaseId">The lease.</param>
-    /// <param name="key">The idempotency key; null for none. A retry with the same key also reports success.</param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> ResignAsync(string name, string leaseId, KeyedRequest? key) => leases.ReleaseAsync(leases.Find(name, leaseId), key);
+    public Task<bool> ResignAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
 
     /// <summary>
     /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Cannot be cancelled.
     /// </summary>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task DeposeAsync(string name, ForceReleaseOptions options) => leases.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the leader and the candidates. The read is linearizable.</summary>
@@ -235,7 +232,7 @@ internal sealed class ElectionRecipe(
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
             lease is null
                 ? null
-                : await renewer.RenewWithQueueChangeAsync(lease, terms, record, document => document with { Value = asked.Value }, deadline)
+                : await renewer.RenewWithQueueChangeAsync(lease, terms.WithRecord(record, lease), document => document with { Value = asked.Value }, deadline)
         );
     }
 

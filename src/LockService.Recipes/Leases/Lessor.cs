@@ -41,8 +41,9 @@ namespace LockService.Recipes.Leases;
 /// <see cref="CoordinationException"/> the call has had no effect, and never will (<see cref="WaiterStateMachine"/>).
 /// </item>
 /// <item>
-/// <b>Retry.</b> A call with the same idempotency key takes over the queue position or the lease of the earlier attempt. It renews that
-/// lease, because the client counts the TTL from when it sent the retry.
+/// <b>Retry.</b> An acquire with the same idempotency key takes over the queue position or the lease of the earlier attempt. It renews that
+/// lease, because the client counts the TTL from when it sent the retry. A renewal or release needs no key, because a lease id is never
+/// reused.
 /// </item>
 /// </list>
 /// </remarks>
@@ -107,26 +108,23 @@ internal sealed class Lessor(
 
     /// <summary>Restarts the TTL of a lease, and raises it if the terms ask for a longer one.</summary>
     /// <returns>Null if the lease has ended or has reached its maximum hold time.</returns>
-    internal Task<LockGrant?> RenewAsync(Lease? lease, RenewTerms terms, KeyedRequest? key, CancellationToken cancellationToken)
+    internal async Task<LockGrant?> RenewAsync(Lease? lease, RenewTerms terms, CancellationToken cancellationToken)
     {
         AcquireOptions.ThrowIfInvalidTtl(terms.Ttl ?? TimeSpan.FromSeconds(30));
-        return GrantAsync(key?.WithReserve().AsSingleWrite(), (record, deadline) =>
-            lease is null ? Task.FromResult<LockGrant?>(null) : renewer.RenewAsync(lease, terms, record, deadline, cancellationToken)
-        );
+        return lease is null ? null : await renewer.RenewAsync(lease, terms, NewDeadline(), cancellationToken);
     }
 
     /// <summary>Handles a reentrant acquire: renews the holder's lease.</summary>
     internal async Task<AcquireResult> ReacquireAsync(
         Lease? lease,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken cancellationToken
     ) =>
-        await RenewAsync(lease, new RenewTerms(ttl), key, cancellationToken) is { } grant
+        await RenewAsync(lease, new RenewTerms(ttl), cancellationToken) is { } grant
             ? new AcquireResult.Granted(grant)
             : new AcquireResult.Ended();
 
-    /// <summary>Runs an operation that grants or renews a lease without waiting, at most once per idempotency key.</summary>
+    /// <summary>Runs an operation that grants a lease without waiting, or renews it and changes its data, at most once per idempotency key.</summary>
     /// <returns>Null if the operation returns null, or if the recorded lease of an earlier attempt has ended.</returns>
     internal Task<LockGrant?> GrantAsync(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<LockGrant?>> grant) =>
         idempotency.RunAsync(key, grant, async (outcome, deadline) =>
@@ -135,12 +133,18 @@ internal sealed class Lessor(
 
     /// <summary>Ends a lease for its holder. Continues if the client disconnects.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, bool reopens = false) =>
-        EndAsync(lease, new LeaseEnd("") { Reopens = reopens }, key);
+    internal async Task<bool> ReleaseAsync(Lease? lease, bool reopens = false) =>
+        lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node) { Reopens = reopens }, NewDeadline());
 
     /// <summary>Revokes one lease of a kind that has no lock delay.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal Task<bool> RevokeAsync(Lease? lease, KeyedRequest? key) => EndAsync(lease, new LeaseEnd("", LockEventType.Revoked), key);
+    internal Task<bool> RevokeAsync(Lease? lease, KeyedRequest? key) =>
+        idempotency.RunAsync(
+            key?.AsSingleWrite(),
+            async (record, deadline) =>
+                lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node, LockEventType.Revoked), deadline, record),
+            _ => true
+        );
 
     /// <summary>Revokes all current leases on a resource. Continues if the client disconnects.</summary>
     internal Task ForceReleaseAsync(string name, ForceReleaseOptions options)
@@ -149,7 +153,7 @@ internal sealed class Lessor(
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         return idempotency.RunAsync(
-            options.Key?.WithReserve(),
+            options.Key,
             async (record, deadline) =>
             {
                 await forceRelease.RevokeAsync(await forceRelease.ReadHoldersAsync(resource, deadline), options, record, deadline);
@@ -159,13 +163,7 @@ internal sealed class Lessor(
         );
     }
 
-    private Task<bool> EndAsync(Lease? lease, LeaseEnd end, KeyedRequest? key) =>
-        idempotency.RunAsync(
-            key?.WithReserve().AsSingleWrite(),
-            async (record, deadline) =>
-                lease is not null && await terminator.EndAsync(lease, end with { Node = lease.Node }, deadline, record),
-            _ => true
-        );
+    private Deadline NewDeadline() => Deadline.After(settings.StoreDeadline, clock);
 
     private async Task<AcquireResult> ExecuteAsync(LeaseRequest request, Acquire acquire, CancellationToken cancellationToken)
     {

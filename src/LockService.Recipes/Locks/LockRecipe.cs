@@ -84,43 +84,37 @@ internal sealed class LockRecipe(
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
-    /// <param name="key">The idempotency key; null for none. A retry renews again.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
-    /// <exception cref="IdempotencyMismatchException">
-    /// The idempotency key was used for a different request. Nothing was changed.
-    /// </exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<LockGrant?> RenewAsync(
         string name,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken cancellationToken
-    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), key, cancellationToken);
+    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
-    /// <summary>
-    /// Releases a lease. Cannot be cancelled. Releasing twice is safe; a retry with the same idempotency key also reports success.
-    /// </summary>
+    /// <summary>Releases a lease. Cannot be cancelled. Releasing twice is safe, and the second call returns false.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="reopens">
     /// Whether to make the lock available at once, even if <see cref="AcquireOptions.MinHold"/> has not elapsed.
     /// </param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key, bool reopens = false) =>
-        leases.ReleaseAsync(leases.Find(name, leaseId), key, reopens: reopens);
+    public Task<bool> ReleaseAsync(string name, string leaseId, bool reopens = false) =>
+        leases.ReleaseAsync(leases.Find(name, leaseId), reopens: reopens);
 
     /// <summary>
     /// Revokes all leases on a lock and ends any lock delay or minimum hold time that is already running. A revoked lease that has a lock
     /// delay starts that delay. Curator and kazoo clients are not affected. The holders' next renewals fail, and the waiters are served in
     /// order. Cannot be cancelled.
     /// </summary>
-    /// <inheritdoc cref="RenewAsync" path="/exception"/>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
+    /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
+    /// <exception cref="IdempotencyMismatchException">The idempotency key was used for a different request.</exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => leases.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the holders and waiters of a lock. The read is linearizable.</summary>
@@ -255,6 +249,6 @@ internal sealed class LockRecipe(
             return new AcquireResult.OtherMode(holder.Mode);
         }
 
-        return await leases.ReacquireAsync(lease, options.Ttl, options.Key, cancellationToken);
+        return await leases.ReacquireAsync(lease, options.Ttl, cancellationToken);
     }
 }

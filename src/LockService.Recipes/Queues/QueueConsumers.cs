@@ -10,8 +10,8 @@ using LockService.Store.Requests;
 namespace LockService.Recipes.Queues;
 
 /// <summary>
-/// Executes the validated requests of consumers: dequeue, ack, nack and extend. A retry with an idempotency key also restarts the leases
-/// that its first attempt granted or extended. Thread-safe.
+/// Executes the validated requests of consumers: dequeue, ack, nack and extend. The retry of a dequeue with an idempotency key also
+/// restarts the leases that its first attempt granted. Thread-safe.
 /// </summary>
 internal sealed class QueueConsumers(
     LeaseOperations leases,
@@ -75,12 +75,8 @@ internal sealed class QueueConsumers(
     }
 
     /// <inheritdoc cref="QueueRecipe.AckAsync" path="/summary"/>
-    internal Task<IReadOnlyList<string>> AckAsync(
-        LocalQueue queue,
-        IReadOnlyList<string> leaseIds,
-        KeyedRequest? key,
-        CancellationToken cancellationToken
-    ) => EndLeasesAsync(queue, leaseIds, (_, _) => null, key, cancellationToken);
+    internal Task<IReadOnlyList<string>> AckAsync(LocalQueue queue, IReadOnlyList<string> leaseIds, CancellationToken cancellationToken) =>
+        leases.ChangeAsync(queue.Cache, leaseIds, (_, _) => null, isExtension: false, NewDeadline(), cancellationToken);
 
     /// <inheritdoc cref="QueueRecipe.EnlistAck" path="/summary"/>
     internal AckParticipant EnlistAck(LocalQueue queue, IReadOnlyList<string> leaseIds) => leases.NewParticipant(queue.Cache, leaseIds);
@@ -91,12 +87,11 @@ internal sealed class QueueConsumers(
         IReadOnlyList<string> leaseIds,
         TimeSpan? delay,
         string? reason,
-        KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
         // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
-        VersionedTail? tail = await queue.Cache.FindAsync(Deadline.After(options.StoreDeadline, clock));
+        VersionedTail? tail = await queue.Cache.FindAsync(NewDeadline());
         if ((delay ?? tail?.Record.Settings.Backoff) != TimeSpan.Zero)
         {
             await sharedClock.KnownAsync(cancellationToken);
@@ -105,48 +100,18 @@ internal sealed class QueueConsumers(
         // Omit the reason from the delivery history if the store is nearly full. The quotas never reject a nack, so they could not stop
         // this optional text from using up the remaining capacity.
         reason = quotas.IsNearlyFull ? null : reason;
-        return await EndLeasesAsync(
-            queue,
+        return await leases.ChangeAsync(queue.Cache,
             leaseIds,
-            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest),
-            key,
+            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest), isExtension: false, NewDeadline(),
             cancellationToken
         );
     }
 
     /// <inheritdoc cref="QueueRecipe.ExtendAsync" path="/summary"/>
-    internal Task<IReadOnlyList<string>> ExtendAsync(
-        LocalQueue queue,
-        IReadOnlyList<string> leaseIds,
-        TimeSpan? lease,
-        KeyedRequest? key,
-        CancellationToken cancellationToken
-    ) =>
-        idempotency.RunAsync(
-            key,
-            (record, deadline) => leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, record, deadline, cancellationToken),
-            async (outcome, deadline) =>
-            {
-                IReadOnlyList<string> lost = await leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, null, deadline);
-                return (lost, lost.SequenceEqual(QueueOutcome.Parse(outcome.Json)));
-            }
-        );
+    internal Task<IReadOnlyList<string>> ExtendAsync(LocalQueue queue, IReadOnlyList<string> leaseIds, TimeSpan? lease, CancellationToken cancellationToken) =>
+        leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, NewDeadline(), cancellationToken);
 
-    private Task<IReadOnlyList<string>> EndLeasesAsync(
-        LocalQueue queue,
-        IReadOnlyList<string> leaseIds,
-        Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
-        KeyedRequest? key,
-        CancellationToken cancellationToken
-    )
-    {
-        ArgumentNullException.ThrowIfNull(leaseIds);
-        return idempotency.RunAsync(
-            key?.AsSingleWrite(),
-            (record, deadline) => leases.ChangeAsync(queue.Cache, leaseIds, next, isExtension: false, record, deadline, cancellationToken),
-            outcome => QueueOutcome.Parse(outcome.Json)
-        );
-    }
+    private Deadline NewDeadline() => Deadline.After(options.StoreDeadline, clock);
 
     private async Task<IReadOnlyList<LeasedMessage>> WaitForMessagesAsync(
         LocalQueue queue,

@@ -58,7 +58,7 @@ internal sealed class QueueMessages(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The outcome and the message's id, which changes with its priority.</returns>
-    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
     public Task<(MessageChange Change, string MessageId)> ChangeAsync(
         string name,
         string messageId,
@@ -94,7 +94,7 @@ internal sealed class QueueMessages(
     /// <param name="isForced">Whether to delete the message even if it is leased, which ends the lease.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
     public Task<MessageChange> RemoveAsync(
         string name,
         string messageId,
@@ -117,7 +117,7 @@ internal sealed class QueueMessages(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
-    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
     public Task<long?> PurgeAsync(string name, MessageState? state, KeyedRequest? key, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfEqual(state ?? default, MessageState.Leased);
@@ -136,7 +136,7 @@ internal sealed class QueueMessages(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
-    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
     public Task<long?> RedriveAsync(
         string name,
         IReadOnlyList<string>? messageIds,

@@ -165,23 +165,17 @@ internal sealed class QueueRecipe(
     /// <summary>Acknowledges leased messages, which deletes them. All valid leases are acknowledged in one transaction.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="leaseIds">The leases.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be acknowledged.</param>
     /// <returns>
     /// The ids in <paramref name="leaseIds"/> whose leases had already ended, in order; empty if all messages were acknowledged.
     /// </returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The change may or may not have been applied.</exception>
-    /// <exception cref="IdempotencyMismatchException">
-    /// The idempotency key was used for a different request. Nothing was changed.
-    /// </exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<IReadOnlyList<string>> AckAsync(
         string name,
         IReadOnlyList<string> leaseIds,
-        KeyedRequest? key,
         CancellationToken cancellationToken
-    ) => consumers.AckAsync(queues.GetOrAdd(name), leaseIds, key, cancellationToken);
+    ) => consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
 
     /// <summary>
     /// Returns leased messages to their original queue positions. A message that has reached its maximum deliveries becomes a dead letter.
@@ -191,7 +185,6 @@ internal sealed class QueueRecipe(
     /// <param name="delay">
     /// How long the messages stay hidden: zero for not at all, null for the queue's backoff. Ignored for dead letters.
     /// </param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be returned.</param>
     /// <param name="reason">The reason to store in the delivery history; null for none.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
@@ -200,23 +193,19 @@ internal sealed class QueueRecipe(
         string name,
         IReadOnlyList<string> leaseIds,
         TimeSpan? delay,
-        KeyedRequest? key,
         CancellationToken cancellationToken,
         string? reason = null
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
-        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, delay, reason, key, cancellationToken);
+        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, delay, reason, cancellationToken);
     }
 
     /// <summary>Restarts the leases of messages.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="leaseIds">The leases.</param>
     /// <param name="lease">The new duration, 500 ms to 24 h. If it is null or shorter, a lease keeps its duration.</param>
-    /// <param name="key">
-    /// The idempotency key; null for none. A retry restarts the leases again, and reports those that have ended.
-    /// </param>
     /// <param name="cancellationToken">Stops waiting for the result. The leases may still be extended.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
@@ -224,13 +213,12 @@ internal sealed class QueueRecipe(
         string name,
         IReadOnlyList<string> leaseIds,
         TimeSpan? lease,
-        KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
         AcquireOptions.ThrowIfInvalidTtl(lease ?? TimeSpan.FromSeconds(1));
         ArgumentNullException.ThrowIfNull(leaseIds);
-        return consumers.ExtendAsync(queues.GetOrAdd(name), leaseIds, lease, key, cancellationToken);
+        return consumers.ExtendAsync(queues.GetOrAdd(name), leaseIds, lease, cancellationToken);
     }
 
     /// <summary>
@@ -262,7 +250,7 @@ internal sealed class QueueRecipe(
     /// <returns>
     /// The queue with this request's settings, even if they have been replaced since; null if the condition did not hold.
     /// </returns>
-    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    /// <inheritdoc cref="RemoveAsync" path="/exception"/>
     public async Task<QueueState?> SetAsync(
         string name,
         QueueSettings settings,
@@ -324,7 +312,10 @@ internal sealed class QueueRecipe(
     /// <param name="condition">The precondition on the current settings.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
+    /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
+    /// <exception cref="IdempotencyMismatchException">The idempotency key was used for a different request.</exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(condition);
@@ -343,7 +334,7 @@ internal sealed class QueueRecipe(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The new state; null if the queue does not exist.</returns>
-    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    /// <inheritdoc cref="RemoveAsync" path="/exception"/>
     public async Task<QueueState?> PauseAsync(string name, bool pauses, KeyedRequest? key, CancellationToken cancellationToken)
     {
         LocalQueue queue = queues.GetOrAdd(name);

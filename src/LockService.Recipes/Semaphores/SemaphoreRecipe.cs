@@ -60,7 +60,7 @@ internal sealed class SemaphoreRecipe(
     /// <returns>
     /// The state with this request's limit, even if it has been replaced since; null if the condition did not hold.
     /// </returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<SemaphoreState?> SetAsync(
         string name,
         int permits,
@@ -136,7 +136,7 @@ internal sealed class SemaphoreRecipe(
         asked.ThrowIfInvalid();
         AcquireResult result = await (
             options.LeaseId is { } own
-                ? leases.ReacquireAsync(leases.Find(name, own), options.Ttl, options.Key, cancellationToken)
+                ? leases.ReacquireAsync(leases.Find(name, own), options.Ttl, cancellationToken)
                 : leases.AcquireAsync(name, asked, cancellationToken)
         );
         return result switch
@@ -156,7 +156,6 @@ internal sealed class SemaphoreRecipe(
     /// <param name="name">The semaphore.</param>
     /// <param name="leaseId">The lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
@@ -164,17 +163,16 @@ internal sealed class SemaphoreRecipe(
         string name,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken cancellationToken
     ) =>
-        await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), key, cancellationToken) is { } grant
+        await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken) is { } grant
             ? PermitGrant.Of(grant)
             : null;
 
     /// <summary>Releases a lease on permits. Cannot be cancelled.</summary>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) => leases.ReleaseAsync(leases.Find(name, leaseId), key);
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
 
     /// <summary>Reads a semaphore. The read is linearizable.</summary>
     /// <returns>Null if the semaphore was never set and is not in use.</returns>
@@ -209,7 +207,7 @@ internal sealed class SemaphoreRecipe(
     /// </param>
     /// <param name="condition">The precondition. A semaphore that was only created implicitly by an acquire counts as not existing.</param>
     /// <param name="key">The idempotency key; null for none.</param>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task<RemoveResult> RemoveAsync(string name, ForceReleaseOptions? force, StateCondition condition, KeyedRequest? key)
     {
         ArgumentNullException.ThrowIfNull(condition);

@@ -151,7 +151,7 @@ internal sealed class BaselineScript(Caller caller)
         Later(409, "POST /v1/locks/delayed/acquire");
 
         leaseId = (await NowAsync("POST /v1/locks/hourly/acquire", new { minHoldMs = HourMs })).Text("leaseId");
-        await NowAndRetryAsync("POST /v1/leases/release", new { leaseIds = new[] { leaseId } });
+        await NowAsync("POST /v1/leases/release", new { leaseIds = new[] { leaseId } });
         Later(409, "POST /v1/locks/hourly/acquire");
     }
 
@@ -236,8 +236,7 @@ internal sealed class BaselineScript(Caller caller)
         async Task FailNextMessageAsync()
         {
             Answer delivered = await NowAsync($"POST {Queue}/dequeue", dequeue);
-            await NowAndRetryAsync(
-                $"POST {Queue}/nack",
+            await NowAsync($"POST {Queue}/nack",
                 new
                 {
                     leaseIds = LeasesOf(delivered),

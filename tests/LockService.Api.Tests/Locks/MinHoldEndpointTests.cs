@@ -58,7 +58,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
         long start = TimeProvider.System.GetTimestamp();
         Answer granted = await AcquireAsync("""{"minHoldMs":1500}""");
         (await ReleaseAsync(granted, key: "k")).Expect(204);
-        (await ReleaseAsync(granted, key: "k")).Expect(204);
+        (await ReleaseAsync(granted, reopen: true, key: "k")).ExpectProblem(410, "lease-lost");
 
         (await AcquireAsync("""{"waitMs":60000}""")).Expect(200);
 

@@ -273,8 +273,6 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await fixture.Caller.GetAsync($"{_queue}/messages?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(parameter);
 
     [Theory]
-    [InlineData("nack")]
-    [InlineData("extend")]
     [InlineData("redrive")]
     [InlineData("")]
     public async Task Retry_with_the_same_key_is_applied_once_and_replayed(string what)
@@ -297,7 +295,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Task<Answer> CallAsync() =>
             what.Length == 0
                 ? fixture.Caller.SendAsync(HttpMethod.Delete, _queue, null, ("Idempotency-Key", "k"))
-                : fixture.Caller.PostAsync($"{_queue}/{what}", what == "redrive" ? null : Leases(leased), ("Idempotency-Key", "k"));
+                : fixture.Caller.PostAsync($"{_queue}/{what}", null, ("Idempotency-Key", "k"));
     }
 
     [Fact]

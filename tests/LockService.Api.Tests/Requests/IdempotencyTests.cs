@@ -1,6 +1,3 @@
-using System.Buffers.Text;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
 using LockService.Api.Requests;
 using Microsoft.Extensions.Primitives;
@@ -86,8 +83,8 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
         Assert.Equal(enqueued[0].Expect(201).Body, enqueued[1].Expect(201).Body);
         Assert.Single(dequeued[0].Expect(200).Json["messages"]!.AsArray());
         Assert.Equal(dequeued[0].Body, dequeued[1].Expect(200).Body);
-        Assert.Equal(acked[0].Expect(200).Body, acked[1].Expect(200).Body);
-        Assert.Equal("true", acked[1].Headers["Idempotency-Replayed"]);
+        Assert.Equal(1, acked[0].Expect(200).Number("acked"));
+        acked[1].ExpectProblem(410, "lease-lost");
     }
 
     [Fact]
@@ -104,11 +101,12 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
             Assert.All((string[])["leaseId", "fencingToken", "ttlMs", "acquiredAt", "owner"], member =>
                 Assert.Equal(answers[0].Expect(200).Json[member]!.ToJsonString(), answers[1].Expect(200).Json[member]!.ToJsonString())
             );
-            Assert.Equal("true", answers[1].Headers["Idempotency-Replayed"]);
         }
 
+        Assert.Equal("true", granted[1].Headers["Idempotency-Replayed"]);
+        Assert.False(renewed[1].Headers.ContainsKey("Idempotency-Replayed"));
         released[0].Expect(204);
-        Assert.Equal("true", released[1].Expect(204).Headers["Idempotency-Replayed"]);
+        released[1].ExpectProblem(410, "lease-lost");
         Answer late = await PostAsync($"{path}/acquire", "a");
         late.ExpectProblem(410, "lease-lost");
         Assert.False(late.Headers.ContainsKey("Idempotency-Replayed"));

@@ -121,8 +121,8 @@ public sealed class BridgeTests
             await (
                 end switch
                 {
-                    "release" => other.Locks.ReleaseAsync("report", grant.LeaseId, null),
-                    "release of many" => other.Leases.ReleaseAsync([grant.LeaseId], null),
+                    "release" => other.Locks.ReleaseAsync("report", grant.LeaseId),
+                    "release of many" => other.Leases.ReleaseAsync([grant.LeaseId]),
                     "transaction" => other.Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default),
                     "force-release" => other.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" }),
                     _ => Task.CompletedTask,

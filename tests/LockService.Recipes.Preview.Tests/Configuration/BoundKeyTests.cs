@@ -49,7 +49,7 @@ public sealed class BoundKeyTests
                     {
                         "expiry" => site.PassAsync(2 * s_ttl),
                         "release" => ReleaseAsync(ending, kind, name, leaseId),
-                        "batch release" => ending.Leases.ReleaseAsync([leaseId], null),
+                        "batch release" => ending.Leases.ReleaseAsync([leaseId]),
                         "transaction" => ending.Transactions.RunAsync([], [new TransactionOperation.Release(leaseId)], [], null, default),
                         "force" => ForceAsync(ending, kind, name),
                         _ when kind == "once" => ending.Once.PublishAsync(name, leaseId, "1"u8.ToArray(), s_ttl, null, default),
@@ -162,7 +162,7 @@ public sealed class BoundKeyTests
                 how switch
                 {
                     "expiry" => site.PassAsync(2 * s_ttl),
-                    "batch release" => instance.Leases.ReleaseAsync([.. grants.Select(grant => grant.LeaseId)], null),
+                    "batch release" => instance.Leases.ReleaseAsync([.. grants.Select(grant => grant.LeaseId)]),
                     _ => ForceAsync(instance, "lock", "lock"),
                 }
             );
@@ -235,11 +235,11 @@ public sealed class BoundKeyTests
     private static Task<bool> ReleaseAsync(Coordination instance, string kind, string name, string leaseId) =>
         kind switch
         {
-            "semaphore" => instance.Semaphores.ReleaseAsync(name, leaseId, null),
-            "election" => instance.Elections.ResignAsync(name, leaseId, null),
-            "once" => instance.Once.ReleaseAsync(name, leaseId, null),
-            "group" => instance.Groups.LeaveAsync(name, leaseId, null),
-            _ => instance.Locks.ReleaseAsync(name, leaseId, null),
+            "semaphore" => instance.Semaphores.ReleaseAsync(name, leaseId),
+            "election" => instance.Elections.ResignAsync(name, leaseId),
+            "once" => instance.Once.ReleaseAsync(name, leaseId),
+            "group" => instance.Groups.LeaveAsync(name, leaseId),
+            _ => instance.Locks.ReleaseAsync(name, leaseId),
         };
 
     private static Task ForceAsync(Coordination instance, string kind, string name) =>

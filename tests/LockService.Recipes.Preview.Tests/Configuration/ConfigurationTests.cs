@@ -233,7 +233,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
             await Eventually.TrueAsync("the next one waits", async () => (await two.Locks.GetAsync("l", default)).QueueLength == 1);
         }
 
-        Assert.NotNull(await two.Locks.RenewAsync("l", lease, null, null, default));
+        Assert.NotNull(await two.Locks.RenewAsync("l", lease, null, default));
         Assert.Equal("2", await TextAsync(one.Configuration, "a"));
         if (end == "break")
         {
@@ -241,7 +241,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         }
         else
         {
-            Assert.True(await one.Locks.ReleaseAsync("l", lease, null));
+            Assert.True(await one.Locks.ReleaseAsync("l", lease));
         }
 
         Assert.Null(await TextAsync(two.Configuration, "a"));
@@ -270,7 +270,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         await Assert.ThrowsAsync<TooManyBoundKeysException>(() => PutAsync(one.Configuration, "more", "1", leaseId: lease));
         await PutAsync(one.Configuration, "k7", "2", leaseId: lease);
 
-        Assert.True(await _instances.Start().Locks.ReleaseAsync("l", lease, null));
+        Assert.True(await _instances.Start().Locks.ReleaseAsync("l", lease));
         Assert.Empty((await one.Configuration.ListAsync("", "", 200, withBodies: false, default)).Items);
         Assert.Equal(0, await BodiesAsync());
     }

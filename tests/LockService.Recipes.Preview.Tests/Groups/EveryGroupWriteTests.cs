@@ -20,7 +20,6 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
         UpdateData,
         KeyedUpdateData,
         Leave,
-        KeyedLeave,
         FirstAssignment,
         ReleasePartitions,
         KeyedReleasePartitions,
@@ -33,7 +32,6 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
     [InlineData(Change.UpdateData)]
     [InlineData(Change.KeyedUpdateData)]
     [InlineData(Change.Leave)]
-    [InlineData(Change.KeyedLeave)]
     [InlineData(Change.FirstAssignment)]
     [InlineData(Change.ReleasePartitions)]
     [InlineData(Change.KeyedReleasePartitions)]
@@ -70,7 +68,7 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
                 Assert.Equal(
                     change switch
                     {
-                        Change.Leave or Change.KeyedLeave => "bnull",
+                        Change.Leave => "bnull",
                         Change.FirstAssignment or Change.ReleasePartitions or Change.KeyedReleasePartitions => "a1 bnull",
                         _ => "a2 bnull",
                     },
@@ -142,8 +140,8 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
                     : "done";
             case Change.UpdateData or Change.KeyedUpdateData:
                 return await groups.RenewAsync("g", leaseId, null, "2"u8.ToArray(), key, default) is null ? "rejected" : "done";
-            case Change.Leave or Change.KeyedLeave:
-                return await groups.LeaveAsync("g", leaseId, key) ? "done" : "rejected";
+            case Change.Leave:
+                return await groups.LeaveAsync("g", leaseId) ? "done" : "rejected";
             default:
                 int expected = change == Change.FirstAssignment ? 4 : 2;
                 int held = (await AssignedAsync(groups, leaseId, revoked, key)).Held.Count;

@@ -59,7 +59,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
             await site.Observer.DeleteAsync($"/lockservice/groups/g/{MemberRecord.NodeOf("a")}");
 
             Assert.Equal(0, await HeldByAsync(b));
-            Assert.True(await groups.LeaveAsync("g", a.LeaseId, null));
+            Assert.True(await groups.LeaveAsync("g", a.LeaseId));
             Assert.Equal(4, await HeldByAsync(b));
 
             async Task<int> HeldByAsync(MemberLease member)
@@ -105,7 +105,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
         await AssignedAsync(groups, b, 4);
         AssignmentResult.Assigned revoking = await AssignedAsync(groups, a, 4);
 
-        await groups.LeaveAsync("g", b.LeaseId, null);
+        await groups.LeaveAsync("g", b.LeaseId);
         AssignmentResult.Assigned restored = await AssignedAsync(groups, a, 4);
         AssignmentResult.Assigned late = await AssignedAsync(groups, a, 4, [.. revoking.Revoked]);
 
@@ -230,7 +230,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
                 Assert.All(all.Held, owned => Assert.True(owned.FencingToken > highest, "Fencing tokens must increase."));
                 Assert.True(all.Generation > generation, "Generations must increase.");
                 (highest, generation) = (all.Held.Max(owned => owned.FencingToken), all.Generation);
-                await two.LeaveAsync("g", lease.LeaseId, null);
+                await two.LeaveAsync("g", lease.LeaseId);
                 await Eventually.TrueAsync("the group is deleted", async () =>
                     await site.Observer.ExistsAsync("/lockservice/groups/g") is null
                 );

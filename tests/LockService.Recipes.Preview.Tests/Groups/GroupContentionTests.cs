@@ -30,12 +30,12 @@ public sealed class GroupContentionTests
 
             Task<MemberLease> joining = TestGroups.JoinedAsync(far, "a");
             await site.PassAsync(s_betweenReads);
-            await near.LeaveAsync("g", first.LeaseId, null);
+            await near.LeaveAsync("g", first.LeaseId);
             MemberLease second = await TestGroups.JoinedAsync(near, "a");
             MemberLease third = await joining;
 
             Assert.Null(await near.RenewAsync("g", second.LeaseId, null, null, null, default));
-            Assert.True(await near.LeaveAsync("g", third.LeaseId, null));
+            Assert.True(await near.LeaveAsync("g", third.LeaseId));
             Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
         });
 
@@ -79,7 +79,7 @@ public sealed class GroupContentionTests
             MemberLease lease = await TestGroups.JoinedAsync(groups, "a");
             await site.Observer.DeleteAsync($"{GroupPath}/{MemberRecord.NodeOf("a")}", -1);
 
-            Assert.True(await groups.LeaveAsync("g", lease.LeaseId, null));
+            Assert.True(await groups.LeaveAsync("g", lease.LeaseId));
 
             Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
         });

@@ -34,7 +34,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         GroupState both = await StateAsync(one);
         MemberLease? renewed = await two.RenewAsync("g", b.LeaseId, TimeSpan.FromSeconds(45), "[2]"u8.ToArray(), null, default);
         GroupState changed = await StateAsync(one);
-        Assert.True(await one.LeaveAsync("g", a.LeaseId, null));
+        Assert.True(await one.LeaveAsync("g", a.LeaseId));
         GroupState left = await StateAsync(two);
 
         Assert.Equal(
@@ -48,7 +48,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         long[] generations = [b.Generation, a.Generation, renewed.Generation, left.Generation];
         Assert.Equal(generations.Order().Distinct(), generations);
         Assert.Equal((a.Generation, renewed.Generation), (both.Generation, changed.Generation));
-        Assert.False(await one.LeaveAsync("g", a.LeaseId, null));
+        Assert.False(await one.LeaveAsync("g", a.LeaseId));
         Assert.Null(await one.RenewAsync("g", a.LeaseId, null, "1"u8.ToArray(), null, default));
     }
 
@@ -65,7 +65,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         MemberLease after = await JoinedAsync(two, "a", "2");
 
         Assert.Null(await one.RenewAsync("g", before.LeaseId, null, null, null, default));
-        Assert.False(await one.LeaveAsync("g", before.LeaseId, null));
+        Assert.False(await one.LeaveAsync("g", before.LeaseId));
         Assert.NotNull(await one.RenewAsync("g", after.LeaseId, null, null, null, default));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
         Assert.True(
@@ -76,7 +76,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             LockEventType.Revoked,
             Assert.Single(await Eventually.CompletesAsync("the old lease reports its end", leaseEvents.ReadAsync(s_long, default))).Type
         );
-        await two.LeaveAsync("g", after.LeaseId, null);
+        await two.LeaveAsync("g", after.LeaseId);
         Assert.Equal([(GroupEventType.Updated, "a", "2"), (GroupEventType.Left, "a", "2")], await ReadAsync(events, 2));
     }
 
@@ -94,7 +94,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             Assert.Equal(lease == last, await all[1].RenewAsync("g", lease.LeaseId, null, null, null, default) is not null);
         }
 
-        Assert.True(await all[2].LeaveAsync("g", last.LeaseId, null));
+        Assert.True(await all[2].LeaveAsync("g", last.LeaseId));
         Assert.Empty((await _instances.Observer.GetChildrenAsync("/lockservice/groups/g"))?.Names ?? []);
     }
 
@@ -136,7 +136,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             MemberLease a = await JoinedAsync(groups, "a");
             Assert.Single((await Eventually.CompletesAsync("the first member is reported", first)).Members);
             Task<GroupState> leaving = groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
-            await groups.LeaveAsync("g", a.LeaseId, null);
+            await groups.LeaveAsync("g", a.LeaseId);
             GroupState empty = await Eventually.CompletesAsync("the end is reported", leaving);
             await Eventually.TrueAsync("the group is deleted", async () =>
                 await site.Observer.ExistsAsync("/lockservice/groups/g") is null
@@ -231,8 +231,8 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
 
         Assert.Equal((joined.LeaseId, joined.FencingToken), (again.LeaseId, again.FencingToken));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
-        Assert.True(await one.LeaveAsync("g", joined.LeaseId, TestKeys.Request("l")));
-        Assert.True(await two.LeaveAsync("g", joined.LeaseId, TestKeys.Request("l")));
+        Assert.True(await one.LeaveAsync("g", joined.LeaseId));
+        Assert.False(await two.LeaveAsync("g", joined.LeaseId));
         Assert.Null(await two.JoinAsync("g", request with { Key = TestKeys.Request("j") }, default));
         Assert.Empty((await StateAsync(one)).Members);
     }
@@ -248,7 +248,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Page<GroupState> page = await instance.Groups.ListAsync("", "", 10, default);
 
         Assert.Equal(("group", "g", "a"), (lease.Kind, lease.Name, lease.Holder.Owner));
-        Assert.Null(await instance.Locks.RenewAsync("g", a.LeaseId, null, null, default));
+        Assert.Null(await instance.Locks.RenewAsync("g", a.LeaseId, null, default));
         Assert.Null(await instance.Groups.RenewAsync("other", a.LeaseId, null, null, null, default));
         Assert.Equal(["a", "b"], Assert.Single(page.Items).Members.Select(member => member.Member));
         Assert.Equal(("g", null), (page.Items[0].Name, page.Next));

@@ -54,7 +54,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Task<OnceResult> next = all[1].GetAsync("k", s_patient, default);
         await WaitersAsync("k", 1);
 
-        Assert.True(await all[0].ReleaseAsync("k", loader.LeaseId, null));
+        Assert.True(await all[0].ReleaseAsync("k", loader.LeaseId));
 
         LockGrant second = Loader(await Eventually.CompletesAsync("the next one loads", next));
         Assert.True(second.FencingToken > loader.FencingToken, "tokens rise");

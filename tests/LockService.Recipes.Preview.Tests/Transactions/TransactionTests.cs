@@ -55,7 +55,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         );
         Assert.Equal(
             [messages[0].LeaseId],
-            await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], null, default)
+            await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], default)
         );
         Assert.Equal(1, (await one.Queues.GetAsync("results", default))!.Ready);
         Assert.Empty((await one.Locks.GetAsync("l", default)).Holders);

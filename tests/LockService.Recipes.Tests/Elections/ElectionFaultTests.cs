@@ -22,7 +22,7 @@ public sealed class ElectionFaultTests
             await site.PassAsync(TimeSpan.FromSeconds(1));
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(5));
-            Task<bool> resigning = here.ResignAsync("e", leader.LeaseId, null);
+            Task<bool> resigning = here.ResignAsync("e", leader.LeaseId);
             await Eventually.TrueAsync("the reply is lost", () => !network.IsFaultWaiting);
             await Eventually.TrueAsync("the next one leads", async () =>
                 (await elsewhere.GetAsync("e", default)).Leader?.Candidate == "next"
@@ -43,7 +43,7 @@ public sealed class ElectionFaultTests
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(TimeSpan.FromMinutes(1));
 
-            await Assert.ThrowsAsync<OutcomeUnknownException>(() => here.RenewAsync("e", leader.LeaseId, null, null, default));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => here.RenewAsync("e", leader.LeaseId, null, default));
 
             Assert.False(network.IsFaultWaiting, "the renewal was not done");
         });

@@ -36,7 +36,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         ElectionState state = await two.GetAsync("e", default);
         Assert.Equal(("a", "{\"at\":1}", first.Term), (state.Leader!.Candidate, Text(state.Leader.Value), state.Leader.Term));
         Assert.Empty(state.Candidates);
-        Assert.True(await one.ResignAsync("e", first.LeaseId, null));
+        Assert.True(await one.ResignAsync("e", first.LeaseId));
         Assert.Null((await two.GetAsync("e", default)).Leader);
         Assert.Equal(
             [(ElectionEventType.Elected, "a"), (ElectionEventType.Resigned, "a")],
@@ -59,7 +59,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.Equal(["1", "2", "3", "4"], (await all[1].GetAsync("e", default)).Candidates);
         foreach (Task<CampaignResult> next in standing)
         {
-            Assert.True(await all[0].ResignAsync("e", leader.LeaseId, null));
+            Assert.True(await all[0].ResignAsync("e", leader.LeaseId));
             Leadership elected = await ElectedAsync(next);
             Assert.True(elected.Term > leader.Term, "terms rise");
             leader = elected;
@@ -108,7 +108,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", "1"), default));
         await one.ProclaimAsync("e", leader.LeaseId, "[2]"u8.ToArray(), null, default);
 
-        Leadership? renewed = await two.RenewAsync("e", leader.LeaseId, TimeSpan.FromSeconds(45), null, default);
+        Leadership? renewed = await two.RenewAsync("e", leader.LeaseId, TimeSpan.FromSeconds(45), default);
 
         Assert.Equal(("[2]", leader.Term, TimeSpan.FromSeconds(45)), (Text(renewed!.Value), renewed.Term, renewed.Ttl));
     }
@@ -127,7 +127,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await StandAsync(one, 1);
         Assert.False(later.IsCompleted);
 
-        await one.ResignAsync("e", leader.LeaseId, null);
+        await one.ResignAsync("e", leader.LeaseId);
 
         Assert.Equal((await ElectedAsync(next)).Term, (await Eventually.CompletesAsync("the next leader is reported", later)).Leader!.Term);
     }
@@ -168,7 +168,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         {
             await elections.ProclaimAsync("e", leader.LeaseId, "3"u8.ToArray(), null, default);
             Assert.Equal("3", Text((await ReadAsync(events, 1))[0].Value));
-            await elections.RenewAsync("e", leader.LeaseId, null, null, default);
+            await elections.RenewAsync("e", leader.LeaseId, null, default);
         }
 
         await elections.ProclaimAsync("e", leader.LeaseId, "1"u8.ToArray(), null, default);
@@ -190,9 +190,8 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
 
         Assert.Equal((leader.LeaseId, leader.Term, "2"), (again.LeaseId, again.Term, Text(again.Value)));
         Assert.Equal((leader.LeaseId, "2"), (proclaimed!.LeaseId, Text(proclaimed.Value)));
-        Assert.True(await one.ResignAsync("e", leader.LeaseId, Key("r")));
-        Assert.True(await two.ResignAsync("e", leader.LeaseId, Key("r")));
-        Assert.False(await two.ResignAsync("e", leader.LeaseId, Key("other")));
+        Assert.True(await one.ResignAsync("e", leader.LeaseId));
+        Assert.False(await two.ResignAsync("e", leader.LeaseId));
         Assert.IsType<CampaignResult.Ended>(await two.CampaignAsync("e", Candidate("a", "1") with { Key = Key("c") }, default));
         Assert.Null((await one.GetAsync("e", default)).Leader);
     }
@@ -205,7 +204,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("e", new AcquireOptions { Owner = "me" }, default));
 
         Assert.Null(await instance.Locks.RenewAsync("e", leader.LeaseId, null, default));
-        Assert.False(await instance.Elections.ResignAsync("e", held.LeaseId, null));
+        Assert.False(await instance.Elections.ResignAsync("e", held.LeaseId));
         Assert.Equal("election", (await instance.Locks.GetLeaseAsync(leader.LeaseId, default))!.Kind);
         Assert.Equal(["e"], (await instance.Elections.ListAsync("", "", 10, default)).Items.Select(election => election.Name));
     }

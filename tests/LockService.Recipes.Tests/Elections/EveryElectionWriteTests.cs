@@ -20,7 +20,6 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
         Proclamation,
         KeyedProclamation,
         Resignation,
-        KeyedResignation,
     }
 
     [Theory]
@@ -28,14 +27,13 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
     [InlineData(Change.Proclamation)]
     [InlineData(Change.KeyedProclamation)]
     [InlineData(Change.Resignation)]
-    [InlineData(Change.KeyedResignation)]
     public Task Write_is_applied_exactly_once_despite_a_lost_request_reply_or_session(Change change) =>
         underLosses(
             async (loss, sequenceZnodeVersions) =>
             {
                 await using TestInstance instance = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: sequenceZnodeVersions);
                 await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-                KeyedRequest? key = change is Change.KeyedProclamation or Change.KeyedResignation ? TestKeys.Request("k") : null;
+                KeyedRequest? key = change is Change.KeyedProclamation ? TestKeys.Request("k") : null;
                 await instance.Counters.IncrementAsync(
                     "other",
                     new IncrementOptions { Key = TestKeys.Request("k", scope: "shard") },
@@ -81,7 +79,7 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
                         Leadership elected = await TestElections.ElectedAsync(standing[0]);
                         Assert.True(elected.Term > leader!.Term, "terms rise");
                         Assert.False(standing[1].IsCompleted, "both lead");
-                        Assert.True(await elsewhere.Elections.ResignAsync("e", elected.LeaseId, null));
+                        Assert.True(await elsewhere.Elections.ResignAsync("e", elected.LeaseId));
                         await TestElections.ElectedAsync(standing[1]);
                         break;
                 }
@@ -98,7 +96,7 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
                 is null
                 ? "refused"
                 : "done",
-            _ => await elections.ResignAsync("e", leaseId!, key) ? "done" : "refused",
+            _ => await elections.ResignAsync("e", leaseId!) ? "done" : "refused",
         };
 
     public sealed class Sampled(ZooKeeperFixture zookeeper, ITestOutputHelper output)

@@ -97,7 +97,7 @@ public sealed class AlreadyRanTests
             await (
                 how switch
                 {
-                    "reopened" => one.ReleaseAsync("job", failed.LeaseId, null, reopens: true),
+                    "reopened" => one.ReleaseAsync("job", failed.LeaseId, reopens: true),
                     "expired" => site.PassAsync(s_job.Ttl),
                     _ => one.ForceReleaseAsync("job", new ForceReleaseOptions { Caller = "admin" }),
                 }

@@ -66,7 +66,7 @@ public sealed class CrossInstanceLeaseTests
             (Coordination one, Coordination two) = (site.Start(), site.Start());
             MemberLease member = (await one.Groups.JoinAsync("g", new JoinOptions { Member = "ann", Ttl = s_try.Ttl }, default))!;
 
-            Assert.Equal(s_try.Ttl, Assert.Single((await two.Leases.RenewAsync([member.LeaseId], s_second, null, default)).Renewed).Ttl);
+            Assert.Equal(s_try.Ttl, Assert.Single((await two.Leases.RenewAsync([member.LeaseId], s_second, default)).Renewed).Ttl);
 
             await site.PassAsync(5 * s_second);
             Assert.NotNull(await one.Locks.GetLeaseAsync(member.LeaseId, default));

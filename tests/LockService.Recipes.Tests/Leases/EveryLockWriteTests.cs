@@ -31,13 +31,11 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         KeyedAcquire,
 
         Renewal,
-        KeyedRenewal,
         Release,
-        KeyedRelease,
 
         /// <summary>A release with a waiter on the same instance.</summary>
         HandOver,
-        KeyedHandOver,
+        HandOverToKeyedWaiter,
     }
 
     public static TheoryData<Change> All => [.. Enum.GetValues<Change>()];
@@ -95,11 +93,11 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         await instance.Direct.SyncAsync("/");
         switch (change)
         {
-            case Change.HandOver or Change.KeyedHandOver:
+            case Change.HandOver or Change.HandOverToKeyedWaiter:
                 Assert.Equal("released", answer);
                 Assert.True(IsGrant(waiter!), waiter);
                 break;
-            case Change.Release or Change.KeyedRelease:
+            case Change.Release:
                 Assert.Equal("released", answer);
                 break;
             default:
@@ -131,7 +129,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
             case Change.Acquire or Change.KeyedAcquire:
                 await instance.Locks.ReleaseAsync("l", held.LeaseId);
                 return scene;
-            case Change.HandOver or Change.KeyedHandOver:
+            case Change.HandOver or Change.HandOverToKeyedWaiter:
                 return scene with { Waiter = await WaitAsync(instance, change, "k") };
             default:
                 return scene;
@@ -144,7 +142,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         AcquireOptions options = s_try with
         {
             Wait = TimeSpan.FromMinutes(5),
-            Key = change == Change.KeyedHandOver ? Key(key + " of the waiter") : null,
+            Key = change == Change.HandOverToKeyedWaiter ? Key(key + " of the waiter") : null,
         };
         Task<string> waiter = GrantAsync(instance.Locks.AcquireAsync("l", options, s_never));
         await instance.Direct.QueueIsAsync("l", 2);
@@ -162,10 +160,6 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
                 return await GrantAsync(instance.Locks.AcquireAsync("l", s_try with { Key = key }, s_never));
             case Change.Renewal:
                 return Shown(await instance.Locks.RenewAsync("l", scene.Held!.LeaseId, null, s_never));
-            case Change.KeyedRenewal:
-                return Shown(await instance.Locks.RenewAsync("l", scene.Held!.LeaseId, null, key, s_never));
-            case Change.KeyedRelease or Change.KeyedHandOver:
-                return await instance.Locks.ReleaseAsync("l", scene.Held!.LeaseId, key) ? "released" : "lost";
             default:
                 return await instance.Locks.ReleaseAsync("l", scene.Held!.LeaseId) ? "released" : "lost";
         }
@@ -183,14 +177,11 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
                 Assert.True(IsGrant(answers[0]), answers[0]);
                 Assert.Equal(answers[0], answers[1]);
                 break;
-            case Change.Renewal or Change.KeyedRenewal:
+            case Change.Renewal:
                 Assert.All(answers, answer => Assert.Equal(Shown(scene.Held), answer));
                 break;
-            case Change.Release or Change.HandOver:
+            case Change.Release or Change.HandOver or Change.HandOverToKeyedWaiter:
                 Assert.Equal(["lost", "released"], answers.Order());
-                break;
-            case Change.KeyedRelease or Change.KeyedHandOver:
-                Assert.All(answers, answer => Assert.Equal("released", answer));
                 break;
             default:
                 Assert.True(IsGrant(answers[0]) || answers[0] == Unavailable, answers[0]);
@@ -223,7 +214,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
     /// <summary>Asserts that the lease's znode was written exactly once per renewal.</summary>
     private static async Task AssertRenewedAsync(TestInstance instance, Change change, int times)
     {
-        if (change is Change.Renewal or Change.KeyedRenewal)
+        if (change is Change.Renewal)
         {
             string holder = Assert.Single(await instance.Direct.ContendersAsync("l"));
             Assert.Equal(times, (await instance.Direct.ExistsAsync($"{Directory}/{holder}"))!.Value.Version);

@@ -56,7 +56,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         LockGrant held = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("report", s_try, default));
         LockGrant released = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("other", s_try, default));
 
-        await two.Locks.ReleaseAsync("other", released.LeaseId, null);
+        await two.Locks.ReleaseAsync("other", released.LeaseId);
         await two.Locks.ForceReleaseAsync("report", s_break);
 
         Assert.Equal(held.FencingToken, Assert.Single(await told.ReadAsync(s_wait.Wait, default)).FencingToken);

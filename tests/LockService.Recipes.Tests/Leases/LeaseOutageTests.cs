@@ -130,13 +130,13 @@ public sealed class LeaseOutageTests
             await hangUp.CancelAsync();
             Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
             await site.PassAsync(thenWaits * s_second);
-            await healthy.Locks.ReleaseAsync("a", held.LeaseId, null);
+            await healthy.Locks.ReleaseAsync("a", held.LeaseId);
             await site.PassAsync(s_second);
 
             Assert.True(retry.IsCompleted);
             await site.PassAsync(40 * s_second);
             await original;
-            Assert.True(await healthy.Locks.ReleaseAsync("a", (await TestInstances.GrantedAsync(retry)).LeaseId, null));
+            Assert.True(await healthy.Locks.ReleaseAsync("a", (await TestInstances.GrantedAsync(retry)).LeaseId));
             await TestInstances.GrantedAsync(next);
         });
 
@@ -220,7 +220,7 @@ public sealed class LeaseOutageTests
             await site.PassAsync(s_second);
             Disconnect(network, 600 * s_second);
             await site.PassAsync(15 * s_second);
-            await healthy.Locks.ReleaseAsync("a", held.LeaseId, null);
+            await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
             LockGrant next = await TestInstances.GrantedAsync(
                 healthy.Locks.AcquireAsync("a", s_wait with { Wait = 15 * s_second }, default)

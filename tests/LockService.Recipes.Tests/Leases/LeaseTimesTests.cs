@@ -87,7 +87,7 @@ public sealed class LeaseTimesTests
             network.Cut();
             await site.PassAsync(TimeSpan.FromMinutes(2.75));
 
-            Assert.NotNull(await instance.Locks.RenewAsync("report", lease.LeaseId, ttl: null, key: null, default));
+            Assert.NotNull(await instance.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default));
         });
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class LeaseTimesTests
             network.Cut();
             await site.PassAsync(TimeSpan.FromMinutes(2.75));
 
-            Assert.NotNull(await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, key: null, default));
+            Assert.NotNull(await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default));
         });
 
     [Theory]
@@ -140,7 +140,7 @@ public sealed class LeaseTimesTests
             await first.DisposeAsync();
             Coordination second = site.Start();
 
-            LockGrant? renewed = await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, key: null, default);
+            LockGrant? renewed = await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default);
             await site.PassAsync(s_held.Ttl * 0.9);
 
             Assert.Equal(s_held.Ttl, renewed?.Ttl);

@@ -186,26 +186,23 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Idempotency_record_is_written_together_with_its_grant_renewal_or_release()
+    public async Task Idempotency_record_is_written_together_with_its_grant()
     {
         LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("taken") }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Key = Key("waited") }, default);
         await _instances.QueueIsAsync("report", 2);
 
-        await locks.RenewAsync("report", held.LeaseId, null, Key("renewed"), default);
-        Assert.Equal(2, (await _instances.ContendersAsync("report")).Count);
-        await locks.ReleaseAsync("report", held.LeaseId, Key("released"));
+        await locks.ReleaseAsync("report", held.LeaseId);
 
         LockGrant granted = await TestInstances.GrantedAsync(waiting);
-        foreach ((string key, LockGrant grant) in new[] { ("taken", held), ("renewed", held), ("waited", granted) })
+        foreach ((string key, LockGrant grant) in new[] { ("taken", held), ("waited", granted) })
         {
             Assert.Contains(grant.LeaseId, await TextAsync(PathOf(key)));
         }
 
         // The fencing token is the zxid of the transaction that created the record.
         Assert.Equal(granted.FencingToken, (await _instances.Observer.ExistsAsync(PathOf("waited")))!.Value.CreatedZxid);
-        Assert.NotNull(await _instances.Observer.ExistsAsync(PathOf("released")));
     }
 
     [Fact]

@@ -61,12 +61,12 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         // The renewal reports an unknown outcome if ZooKeeper's reply takes more than half the TTL. Accept that, and check the znode for
         // the real outcome.
         Assert.True(
-            await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, null, null, default))
+            await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, null, default))
                 is null
                     or OutcomeUnknownException
         );
         Assert.Contains((await instance.Direct.ExistsAsync(path))?.Version, new int?[] { int.MaxValue, null });
-        Assert.Null(await instance.Locks.RenewAsync("report", grant.LeaseId, null, null, default));
+        Assert.Null(await instance.Locks.RenewAsync("report", grant.LeaseId, null, default));
         await TestInstances.GrantedAsync(
             instance.Locks.AcquireAsync("report", s_try with { Owner = "next", Wait = TimeSpan.FromMinutes(1) }, default)
         );
@@ -174,7 +174,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
             TimeSpan begin = site.Now;
             if (ofRenewal)
             {
-                await locks.RenewAsync("report", grant.LeaseId, null, TestKeys.Request("r"), default);
+                await locks.RenewAsync("report", grant.LeaseId, null, default);
             }
 
             LockGrant? again;
@@ -183,7 +183,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
                 await site.PassAsync(s_pause);
                 TimeSpan held = site.Now - begin;
                 again = await LateIsNoneAsync(async () =>
-                    ofRenewal ? await locks.RenewAsync("report", grant.LeaseId, null, TestKeys.Request("r"), default)
+                    ofRenewal ? await locks.RenewAsync("report", grant.LeaseId, null, default)
                     : await locks.AcquireAsync("report", options with { Key = TestKeys.Request("a") }, default)
                         is AcquireResult.Granted(var same)
                         ? same

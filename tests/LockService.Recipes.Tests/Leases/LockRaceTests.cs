@@ -32,7 +32,7 @@ public sealed class LockRaceTests
             LockGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_try, default));
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
             SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
-            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, null, default));
+            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
             TimeSpan began = site.Now;
 
             Assert.False(
@@ -46,7 +46,7 @@ public sealed class LockRaceTests
             );
 
             Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
-            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, null, default));
+            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
         });
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class LockRaceTests
             string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId;
             await instance.Configuration.PutAsync("k", TestTransactions.Value("0") with { LeaseId = lease }, StateCondition.None, null);
             string ended = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("c", s_try, default))).LeaseId;
-            Assert.True(await instance.Locks.ReleaseAsync("c", ended, null));
+            Assert.True(await instance.Locks.ReleaseAsync("c", ended));
             Assert.IsType<TransactionAnswer.Rejected>(
                 await TestTransactions.RunAsync(
                     instance,
@@ -77,7 +77,7 @@ public sealed class LockRaceTests
             }
             else
             {
-                Assert.True(await instance.Locks.ReleaseAsync("b", lease, null));
+                Assert.True(await instance.Locks.ReleaseAsync("b", lease));
             }
 
             Assert.Empty((await instance.Locks.GetAsync("b", default)).Holders);
@@ -175,7 +175,7 @@ public sealed class LockRaceTests
             far.Latency = TimeSpan.FromMilliseconds(200);
             TimeSpan sent = site.Now;
 
-            Assert.Null(await stale.Locks.RenewAsync("l", grant.LeaseId, null, null, default));
+            Assert.Null(await stale.Locks.RenewAsync("l", grant.LeaseId, null, default));
 
             site.AssertTook(sent, 4 * far.Latency);
         });
@@ -217,7 +217,7 @@ public sealed class LockRaceTests
             network.Refuse(TimeSpan.FromSeconds(1));
             network.Cut();
             await site.PassAsync(TimeSpan.FromMilliseconds(100));
-            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId, null));
+            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
 
             while (instance.Get<RemoteGrantWatcher>().WatchCount == begun)
             {
@@ -242,7 +242,7 @@ public sealed class LockRaceTests
         LockGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_try, default));
         Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_wait, default);
         await site.PassAsync(TimeSpan.FromSeconds(1));
-        await dying.Locks.ReleaseAsync("other", first.LeaseId, null);
+        await dying.Locks.ReleaseAsync("other", first.LeaseId);
         await TestInstances.GrantedAsync(second);
 
         LockGrant held = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("l", s_try, default));
@@ -254,7 +254,7 @@ public sealed class LockRaceTests
         await site.PassAsync(TimeSpan.FromSeconds(12));
         network.DropNextReply(RequestKind.Multi);
         network.Refuse(TimeSpan.FromHours(1));
-        _ = dying.Locks.ReleaseAsync("l", held.LeaseId, null).ContinueWith(release => release.Exception, TaskScheduler.Default);
+        _ = dying.Locks.ReleaseAsync("l", held.LeaseId).ContinueWith(release => release.Exception, TaskScheduler.Default);
         await site.PassAsync(TimeSpan.FromMilliseconds(100));
         Assert.Equal(LeaseDocument.MaxGrants, readers.Count(reader => reader.IsCompletedSuccessfully));
         return readers;

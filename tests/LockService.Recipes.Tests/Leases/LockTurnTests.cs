@@ -67,7 +67,7 @@ public sealed class LockTurnTests
                     far.Select(async instance =>
                     {
                         LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
-                        Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId, null));
+                        Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId));
                     })
                 ));
         });
@@ -101,7 +101,7 @@ public sealed class LockTurnTests
                     while (!isOver)
                     {
                         LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
-                        await instance.Locks.ReleaseAsync("a", grant.LeaseId, null);
+                        await instance.Locks.ReleaseAsync("a", grant.LeaseId);
                     }
                 })
         );

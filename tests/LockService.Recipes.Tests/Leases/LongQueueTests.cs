@@ -49,7 +49,7 @@ public sealed class LongQueueTests
             {
                 Task<PermitResult> granted = await Task.WhenAny(requests);
                 requests.Remove(granted);
-                Assert.True(await semaphores.ReleaseAsync("s", ((PermitResult.Granted)await granted).Grant.LeaseId, Key($"release-{i}")));
+                Assert.True(await semaphores.ReleaseAsync("s", ((PermitResult.Granted)await granted).Grant.LeaseId));
                 requests.Add(semaphores.AcquireAsync("s", Permit(permits + waiters + i), default));
                 await site.PassAsync(s_second / 10);
             }
@@ -207,7 +207,7 @@ public sealed class LongQueueTests
             for (int i = 0; i < handovers; i++)
             {
                 LockGrant grant = await TestInstances.GrantedAsync(requests[i]);
-                Assert.True(await releasing.Locks.ReleaseAsync("l", grant.LeaseId, Key($"release-{i}")));
+                Assert.True(await releasing.Locks.ReleaseAsync("l", grant.LeaseId));
                 await requests[i + 1];
                 if (i < Handovers)
                 {

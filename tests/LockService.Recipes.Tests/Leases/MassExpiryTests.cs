@@ -172,7 +172,7 @@ public sealed class MassExpiryTests
     {
         foreach (string[] leaseIds in (await LeaseMessagesAsync(queues, name, count)).Chunk(100))
         {
-            await queues.NackAsync(name, leaseIds, s_ttl, null, default);
+            await queues.NackAsync(name, leaseIds, s_ttl, default);
         }
     }
 

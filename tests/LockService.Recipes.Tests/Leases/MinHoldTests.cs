@@ -245,7 +245,7 @@ public sealed class MinHoldTests
             switch (how)
             {
                 case "reopened":
-                    Assert.True(await locks.ReleaseAsync("report", first.LeaseId, null, reopens: true));
+                    Assert.True(await locks.ReleaseAsync("report", first.LeaseId, reopens: true));
                     break;
                 case "force-released":
                     await locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" });
@@ -279,7 +279,7 @@ public sealed class MinHoldTests
             Assert.IsType<TransactionAnswer.Done>(
                 await service.Transactions.RunAsync([], [new TransactionOperation.Release(held[0].LeaseId)], [], null, default)
             );
-            Assert.Empty((await service.Leases.ReleaseAsync([held[1].LeaseId], null)).Lost);
+            Assert.Empty((await service.Leases.ReleaseAsync([held[1].LeaseId])).Lost);
             Assert.True(await service.Locks.ReleaseAsync("c", held[2].LeaseId));
 
             foreach (LockGrant one in held)

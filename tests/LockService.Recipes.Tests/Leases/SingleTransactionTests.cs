@@ -91,7 +91,7 @@ public sealed class SingleTransactionTests
             Assert.False(removal.IsCompleted);
 
             Assert.Equal(RemoveResult.Removed, await removal);
-            Assert.NotNull(await other.RenewAsync("s", later.LeaseId, null, null, default));
+            Assert.NotNull(await other.RenewAsync("s", later.LeaseId, null, default));
             Assert.Single((await other.GetAsync("s", default))!.Holders);
             Assert.NotEqual(0, await RecordZxidAsync(site));
         });

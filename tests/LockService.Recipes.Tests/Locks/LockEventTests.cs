@@ -58,7 +58,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             LockGrant hold = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
             await other.Locks.ReleaseAsync("e", hold.LeaseId);
             Leadership leader = await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
-            await other.Elections.ResignAsync("e", leader.LeaseId, null);
+            await other.Elections.ResignAsync("e", leader.LeaseId);
 
             Assert.Empty(Assert.Single(await locks.ReadAsync(s_patience, default)).State!.Holders);
             Assert.Null(Assert.Single(await elections.ReadAsync(s_patience, default)).State!.Leader);

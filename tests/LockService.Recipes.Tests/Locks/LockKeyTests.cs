@@ -195,11 +195,11 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     {
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), TestKeys.Request("r"), s_never);
+        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), s_never);
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
 
         LockGrant again = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), TestKeys.Request("r"), s_never);
+        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), s_never);
 
         Assert.Equal(TimeSpan.FromSeconds(60), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(60), renewed!.Ttl);
@@ -234,24 +234,23 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Retried_renewal_and_release_replay_their_results_until_the_lease_has_ended()
+    public async Task Retried_renewal_renews_again_and_retried_release_finds_the_lease_ended()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
         LockGrant grant = await GrantedAsync(one, "k");
-        LockGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, TestKeys.Request("r"), s_never);
-        LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, TestKeys.Request("r"), s_never);
+        LockGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
+        LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
         Assert.Equal(first! with { ExpiresAt = default }, again! with { ExpiresAt = default });
 
         bool[] released =
         [
-            await one.Locks.ReleaseAsync("l", grant.LeaseId, TestKeys.Request("x")),
-            await two.Locks.ReleaseAsync("l", grant.LeaseId, TestKeys.Request("x")),
-            await two.Locks.ReleaseAsync("l", grant.LeaseId, TestKeys.Request("y")),
+            await one.Locks.ReleaseAsync("l", grant.LeaseId),
+            await two.Locks.ReleaseAsync("l", grant.LeaseId),
         ];
 
-        Assert.Equal([true, true, false], released);
-        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, TestKeys.Request("r"), s_never));
+        Assert.Equal([true, false], released);
+        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never));
     }
 
     [Theory]
@@ -294,7 +293,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [InlineData("renew", true)]
     [InlineData("release", false)]
     [InlineData("release", true)]
-    public async Task Keyed_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool answer)
+    public async Task Retried_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool answer)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);
@@ -306,15 +305,15 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         string[] answers = [await CallAsync(one), await CallAsync(one), await CallAsync(two)];
 
         Assert.True(struck.IsCompleted);
-        Assert.Single(answers.Distinct());
+        Assert.Equal(verb == "release" ? ["True", "False", "False"] : [answers[0], answers[0], answers[0]], answers);
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("l")).Count);
 
         async Task<string> CallAsync(Coordination instance) =>
             verb switch
             {
                 "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
-                "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, TestKeys.Request("k"), s_never))!.LeaseId,
-                _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId, TestKeys.Request("k"))).ToString(),
+                "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, s_never))!.LeaseId,
+                _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId)).ToString(),
             };
     }
 

@@ -4,7 +4,6 @@ using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
-using LockService.Store.Requests;
 using LockService.Testing;
 using Xunit;
 
@@ -33,7 +32,6 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         RenewedLeases renewed = await two.ManyLeases.RenewAsync(
             [lead, gone, shared, "nonsense", exclusive, lead, gone],
             TimeSpan.FromMinutes(5),
-            null,
             default
         );
 
@@ -61,8 +59,8 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             await Eventually.TrueAsync($"one waits for {name}", async () => (await two.Locks.GetAsync(name, default)).QueueLength == 1);
         }
 
-        ReleasedLeases released = await two.ManyLeases.ReleaseAsync([exclusive, shared, exclusive], null);
-        ReleasedLeases again = await one.ManyLeases.ReleaseAsync([exclusive, shared], null);
+        ReleasedLeases released = await two.ManyLeases.ReleaseAsync([exclusive, shared, exclusive]);
+        ReleasedLeases again = await one.ManyLeases.ReleaseAsync([exclusive, shared]);
 
         Assert.Equal(2, released.Released);
         Assert.Empty(released.Lost);
@@ -88,11 +86,11 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             );
             string[] leases = Array.ConvertAll(grants, grant => grant.LeaseId);
 
-            (RenewedLeases renewed, long forRenewal) = await CountAsync(() => second.Leases.RenewAsync(leases, null, null, default));
+            (RenewedLeases renewed, long forRenewal) = await CountAsync(() => second.Leases.RenewAsync(leases, null, default));
             // The second instance has renewed the leases, so the znode versions that the first instance has cached are stale.
-            (RenewedLeases again, long forStaleCache) = await CountAsync(() => first.Leases.RenewAsync(leases, null, null, default));
-            (ReleasedLeases released, long forRelease) = await CountAsync(() => second.Leases.ReleaseAsync(leases, null));
-            (ReleasedLeases repeated, long forNothing) = await CountAsync(() => first.Leases.ReleaseAsync(leases, null));
+            (RenewedLeases again, long forStaleCache) = await CountAsync(() => first.Leases.RenewAsync(leases, null, default));
+            (ReleasedLeases released, long forRelease) = await CountAsync(() => second.Leases.ReleaseAsync(leases));
+            (ReleasedLeases repeated, long forNothing) = await CountAsync(() => first.Leases.ReleaseAsync(leases));
 
             Assert.Equal((1_000, 1_000, 1_000), (renewed.Renewed.Count, again.Renewed.Count, released.Released));
             Assert.Equal(1_000, repeated.Lost.Count);
@@ -117,45 +115,36 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         string lease = await LockAsync(instance, "a");
-        await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), TestKeys.Request("k"), default);
+        await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), default);
         await instance.Locks.RenewAsync("a", lease, TimeSpan.FromMinutes(10), default);
 
-        KeyedRequest repetition = TestKeys.Request("k");
-        RenewedLeases again = await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), repetition, default);
+        RenewedLeases again = await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), default);
 
-        Assert.True(repetition.Replayed);
         Assert.Equal(TimeSpan.FromMinutes(10), Assert.Single(again.Renewed).Ttl);
         Assert.Equal(["x"], again.Lost);
         Assert.True(
             (await instance.Locks.GetAsync("a", default)).Holders[0].Remaining > TimeSpan.FromMinutes(5),
             "the lease became shorter"
         );
-        await Assert.ThrowsAsync<IdempotencyMismatchException>(() =>
-            instance.ManyLeases.RenewAsync([lease], null, TestKeys.Request("k", "other"), default)
-        );
     }
 
     [Fact]
-    public async Task Retried_batch_release_replays_the_first_result()
+    public async Task Retried_batch_release_reports_the_released_leases_as_lost()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string[] leases = ["x", await LockAsync(one, "a"), await LockAsync(one, "b"), "y"];
-        ReleasedLeases first = await one.ManyLeases.ReleaseAsync(leases, TestKeys.Request("k"));
+        ReleasedLeases first = await one.ManyLeases.ReleaseAsync(leases);
 
-        KeyedRequest repetition = TestKeys.Request("k");
-        ReleasedLeases again = await two.ManyLeases.ReleaseAsync(leases, repetition);
+        ReleasedLeases again = await two.ManyLeases.ReleaseAsync(leases);
 
-        Assert.True(repetition.Replayed);
-        Assert.Equal((2, 2), (first.Released, again.Released));
+        Assert.Equal((2, 0), (first.Released, again.Released));
         Assert.Equal(["x", "y"], first.Lost);
-        Assert.Equal(first.Lost, again.Lost);
+        Assert.Equal(leases, again.Lost);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Batch_renewal_and_release_are_applied_once_despite_a_lost_request_reply_or_session(bool isKeyed) =>
+    [Fact]
+    public Task Batch_renewal_and_release_are_applied_once_despite_a_lost_request_reply_or_session() =>
         Losses.OfEveryKindAsync(
             async (loss, sequenceZnodeVersions) =>
             {
@@ -163,7 +152,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
                 await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
                 await instance.Counters.IncrementAsync(
                     "other",
-                    new IncrementOptions { Key = TestKeys.Request("r", scope: "shard") },
+                    new IncrementOptions(),
                     default
                 );
                 string[] leases = [await LockAsync(elsewhere, "a"), await LockAsync(elsewhere, "b")];
@@ -172,7 +161,6 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
                 Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(
                     leases,
                     TimeSpan.FromMinutes(5),
-                    isKeyed ? TestKeys.Request("r") : null,
                     default
                 );
                 await lose(null);
@@ -182,7 +170,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
                 );
 
                 lose = Losses.Arrange(instance, loss);
-                Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(leases, isKeyed ? TestKeys.Request("e") : null);
+                Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(leases);
                 await lose(null);
                 ReleasedLeases released = await Eventually.CompletesAsync("they are released", releasing);
                 Assert.Equal(2, released.Released);
@@ -205,12 +193,12 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
 
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(10));
-            await Assert.ThrowsAsync<OutcomeUnknownException>(() => instance.Leases.RenewAsync(leases, null, null, default));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => instance.Leases.RenewAsync(leases, null, default));
             Assert.False(network.IsFaultWaiting);
-            await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.ReleaseAsync(leases, null));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.ReleaseAsync(leases));
             await site.PassAsync(TimeSpan.FromSeconds(10));
 
-            Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, null, default)).Renewed.Count);
+            Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, default)).Renewed.Count);
         });
 
     private static async Task<string> LockAsync(TestInstance instance, string name) =>

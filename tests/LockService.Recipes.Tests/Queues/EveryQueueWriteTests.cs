@@ -25,12 +25,10 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
     public enum Change
     {
         Nack,
-        KeyedNack,
 
         /// <summary>A nack that turns the messages into dead letters.</summary>
         LastNack,
         Extension,
-        KeyedExtension,
         Redrive,
         KeyedRedrive,
 
@@ -143,7 +141,7 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
                 or Change.KeyedMessageRemoval
         )
         {
-            Assert.Empty(await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, null, s_never));
+            Assert.Empty(await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, s_never));
         }
 
         return leases;
@@ -154,10 +152,10 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
         KeyedRequest? key = IsKeyed(change) ? TestKeys.Request("k", scope: "of this test") : null;
         switch (change)
         {
-            case Change.Nack or Change.KeyedNack or Change.LastNack:
-                return string.Join(',', await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, key, s_never));
-            case Change.Extension or Change.KeyedExtension:
-                return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, key, s_never));
+            case Change.Nack or Change.LastNack:
+                return string.Join(',', await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, s_never));
+            case Change.Extension:
+                return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, s_never));
             case Change.Redrive or Change.KeyedRedrive:
                 return $"{await instance.Queues.Messages.RedriveAsync("q", null, key, s_never)}";
             case Change.FirstSettings or Change.Settings or Change.KeyedSettings:
@@ -234,14 +232,10 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
             case Change.Extension:
                 await AssertDeliveriesAsync(instance, tree, times, DeliveryState.Leased, deliveryCount: 1);
                 break;
-            case Change.KeyedExtension:
-                // The second call is a replay, which restarts the leases.
-                await AssertDeliveriesAsync(instance, tree, times + 1, DeliveryState.Leased, deliveryCount: 1);
-                break;
             case Change.LastNack:
                 await AssertDeliveriesAsync(instance, tree, times, DeliveryState.Dead, deliveryCount: 1);
                 break;
-            case Change.Nack or Change.KeyedNack:
+            case Change.Nack:
                 await AssertDeliveriesAsync(instance, tree, times, DeliveryState.Returned, deliveryCount: 1);
                 break;
             default:

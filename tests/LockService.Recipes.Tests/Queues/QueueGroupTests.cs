@@ -53,7 +53,7 @@ public sealed class QueueGroupTests
             );
             if (!expires)
             {
-                Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), null, s_never));
+                Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), s_never));
             }
 
             Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.FromSeconds(1), s_lease, s_never));
@@ -72,7 +72,7 @@ public sealed class QueueGroupTests
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect }, StateCondition.None, null, s_never);
             await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
 
             IReadOnlyList<LeasedMessage> next = await queues.DequeueAsync("q", 9, TimeSpan.FromSeconds(2), s_lease, s_never);
 
@@ -102,7 +102,7 @@ public sealed class QueueGroupTests
                 0
             ];
             LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, s_never));
             switch (how)
             {
                 case "remove":
@@ -168,7 +168,7 @@ public sealed class QueueGroupTests
                 );
             }
 
-            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
 
             Assert.Equal(-1, TestMessages.Number(Assert.Single(await site.Start().Queues.DequeueAsync("q", 1, s_wait, s_lease, s_never))));
         });

@@ -148,7 +148,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
                 IReadOnlyList<string> lost = ["?"];
                 bool? extended = await TriedAsync(async () =>
                     lost = await instance.CallAsync(queues =>
-                        queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, null, CancellationToken.None)
+                        queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, CancellationToken.None)
                     )
                 );
                 if (extended == true && lost.Count == 0)
@@ -161,7 +161,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
                 checker.LettingGo(delivery);
                 TimeSpan delay = TimeSpan.FromMilliseconds(random.Next(2) * 100);
                 await TriedAsync(() =>
-                    instance.CallAsync(queues => queues.NackAsync("q", [message.LeaseId], delay, null, CancellationToken.None))
+                    instance.CallAsync(queues => queues.NackAsync("q", [message.LeaseId], delay, CancellationToken.None))
                 );
                 return;
         }
@@ -175,7 +175,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         IReadOnlyList<string> lost = [];
         switch (
             await TriedAsync(async () =>
-                lost = await instance.CallAsync(queues => queues.AckAsync("q", [message.LeaseId], null, CancellationToken.None))
+                lost = await instance.CallAsync(queues => queues.AckAsync("q", [message.LeaseId], CancellationToken.None))
             )
         )
         {

@@ -142,7 +142,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, some)]), s_never);
             IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.Zero, s_lease, s_never);
             Assert.Empty(
-                await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, null, s_never)
+                await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, s_never)
             );
             for (int acknowledged = 0; acknowledged < some; acknowledged += messages.Count)
             {
@@ -244,7 +244,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 3, MaxDeliveries = 1 }, StateCondition.None, null, s_never);
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), s_never);
         IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 3, TimeSpan.Zero, s_lease, s_never);
-        Assert.Empty(await instance.Queues.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, null, s_never));
+        Assert.Empty(await instance.Queues.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, s_never));
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(4), s_never);
 
         Assert.Equal(3, await instance.Queues.Messages.RedriveAsync("q", null, null, s_never));

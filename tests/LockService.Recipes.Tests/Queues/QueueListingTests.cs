@@ -24,7 +24,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         await one.Queues.SetAsync("b", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, s_never);
         await one.Queues.EnqueueAsync("b", TestMessages.Bodies(1, 2, 3, 4), s_never);
         IReadOnlyList<LeasedMessage> leased = await one.Queues.DequeueAsync("b", 2, TimeSpan.Zero, s_lease, s_never);
-        await one.Queues.NackAsync("b", [leased[0].LeaseId], TimeSpan.Zero, null, s_never);
+        await one.Queues.NackAsync("b", [leased[0].LeaseId], TimeSpan.Zero, s_never);
         await one.Queues.EnqueueAsync(
             "b",
             [new NewMessage(TestMessages.Bodies(5)[0]) { Delay = TimeSpan.FromHours(1), Priority = 3 }],

@@ -31,7 +31,7 @@ public sealed class QueueMessageTests
                 );
                 if (i != 6)
                 {
-                    Assert.Empty(await queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, null, s_never, $"reason {i}"));
+                    Assert.Empty(await queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, s_never, $"reason {i}"));
                 }
             }
 
@@ -80,7 +80,7 @@ public sealed class QueueMessageTests
                     );
                 }
 
-                Assert.Empty(await queues.NackAsync(queue, leases, TimeSpan.Zero, null, s_never, reason));
+                Assert.Empty(await queues.NackAsync(queue, leases, TimeSpan.Zero, s_never, reason));
             }
 
             SeenMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, s_never))!.Items[0];
@@ -123,7 +123,7 @@ public sealed class QueueMessageTests
                 s_never
             );
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 3, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.FromMinutes(1), null, s_never, "why"));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.FromMinutes(1), s_never, "why"));
 
             (MessageChange change, string id) = await queues.Messages.ChangeAsync("q", ids[0], null, 9, null, s_never);
 
@@ -148,7 +148,7 @@ public sealed class QueueMessageTests
             await queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, 100)]), s_never);
             await queues.EnqueueAsync("q", [new NewMessage(TestMessages.Bodies(100)[0]) { Delay = s_lease }], null, s_never);
             IReadOnlyList<LeasedMessage> leased = await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, s_never);
-            Assert.Empty(await queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, s_never));
 
             Assert.Equal(1, await queues.Messages.PurgeAsync("q", MessageState.Dead, null, s_never));
             Assert.Equal(98, await queues.Messages.PurgeAsync("q", MessageState.Ready, null, s_never));
@@ -274,7 +274,7 @@ public sealed class QueueMessageTests
                 LeasedMessage message = Assert.Single(
                     await queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(1), s_never)
                 );
-                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
+                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, s_never));
 
                 TimeSpan began = site.Now;
                 await site.PassAsync(TimeSpan.FromSeconds(seconds - 0.5));
@@ -300,7 +300,7 @@ public sealed class QueueMessageTests
             LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never));
             foreach (int seconds in (int[])[firstSeconds, 2 * firstSeconds, 4 * firstSeconds])
             {
-                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
+                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, s_never));
                 TimeSpan began = site.Now;
 
                 message = Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never));
@@ -339,7 +339,7 @@ public sealed class QueueMessageTests
             await site.PassAsync(TimeSpan.FromSeconds(5));
             await two.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, s_never);
 
-            Assert.Empty(await one.NackAsync("q", [message.LeaseId], null, null, s_never));
+            Assert.Empty(await one.NackAsync("q", [message.LeaseId], null, s_never));
 
             Assert.Equal(1, (await one.GetAsync("q", s_never))!.DeadLettered);
         });

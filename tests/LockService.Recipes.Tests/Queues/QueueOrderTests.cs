@@ -62,7 +62,7 @@ public sealed class QueueOrderTests
             await (
                 how switch
                 {
-                    "nack" => changing.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, default),
+                    "nack" => changing.NackAsync("q", [first.LeaseId], TimeSpan.Zero, default),
                     "ack" => changing.AckAsync("q", [first.LeaseId], default),
                     _ => (Task)changing.Messages.ChangeAsync("q", ids[3], null, priority: 9, null, default),
                 }
@@ -104,7 +104,7 @@ public sealed class QueueOrderTests
             Assert.Equal([-1, -2, -3], others.Select(TestMessages.Number));
 
             // A nack at another instance empties the cache.
-            await a.NackAsync("q", [others[1].LeaseId], TimeSpan.Zero, null, default);
+            await a.NackAsync("q", [others[1].LeaseId], TimeSpan.Zero, default);
             TimeSpan start = site.Now;
             Assert.Equal(-2, TestMessages.Number(await DequeueAsync(b)));
             Assert.InRange((site.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);

@@ -154,7 +154,7 @@ public sealed class QueueProgressTests
                         await queues.AckAsync("q", [Recent(leases)], default);
                         break;
                     case 7:
-                        await queues.NackAsync("q", [Recent(leases)], Pick(TimeSpan.Zero, s_lease), null, default);
+                        await queues.NackAsync("q", [Recent(leases)], Pick(TimeSpan.Zero, s_lease), default);
                         break;
                     case 8 or 9:
                         await queues.PauseAsync("q", pauses: random.Next(2) == 0, null, default);

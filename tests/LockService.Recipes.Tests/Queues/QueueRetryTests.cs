@@ -18,7 +18,7 @@ public sealed class QueueRetryTests
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public Task Replayed_extension_restarts_the_lease_and_reports_a_lease_that_has_ended() =>
+    public Task Retried_extension_restarts_the_lease_and_reports_a_lease_that_has_ended() =>
         Scenario.RunAsync(async site =>
         {
             (QueueRecipe a, QueueRecipe b) = (site.Start().Queues, site.Start().Queues);
@@ -34,7 +34,7 @@ public sealed class QueueRetryTests
             Assert.Equal(leases, await ExtendAsync(b));
 
             Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) =>
-                queues.ExtendAsync("q", leases, 3 * s_second, Caller.Key("extend", "key"), default);
+                queues.ExtendAsync("q", leases, 3 * s_second, default);
         });
 
     [Fact]
@@ -44,11 +44,11 @@ public sealed class QueueRetryTests
             QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string[] leases = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_second, default)).LeaseId];
-            await queues.ExtendAsync("q", leases, s_second, Caller.Key("extend", "key"), default);
-            await queues.ExtendAsync("q", leases, s_hour, null, default);
+            await queues.ExtendAsync("q", leases, s_second, default);
+            await queues.ExtendAsync("q", leases, s_hour, default);
 
-            await queues.ExtendAsync("q", leases, s_second, Caller.Key("extend", "key"), default);
-            await queues.ExtendAsync("q", leases, s_second, null, default);
+            await queues.ExtendAsync("q", leases, s_second, default);
+            await queues.ExtendAsync("q", leases, s_second, default);
 
             Assert.Empty(await queues.DequeueAsync("q", 1, 5 * s_second, s_hour, default));
         });
@@ -86,8 +86,8 @@ public sealed class QueueRetryTests
                         default
                     ),
                     "dequeue" => queues.DequeueAsync("q", 1, TimeSpan.Zero, s_second, Caller.Key("dequeue", "key"), default),
-                    "extend" => queues.ExtendAsync("q", leases, s_second, null, default),
-                    "nack" => queues.NackAsync("q", leases, s_second, null, default),
+                    "extend" => queues.ExtendAsync("q", leases, s_second, default),
+                    "nack" => queues.NackAsync("q", leases, s_second, default),
                     _ => (Task)queues.Messages.ChangeAsync("q", id, s_second, null, null, default),
                 }
             );
@@ -124,7 +124,7 @@ public sealed class QueueRetryTests
             {
                 await b.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, count)]), default);
                 IReadOnlyList<LeasedMessage> leased = await b.DequeueAsync("q", count, TimeSpan.Zero, s_hour, default);
-                await b.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, null, default);
+                await b.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, default);
             }
         });
 
@@ -139,7 +139,7 @@ public sealed class QueueRetryTests
             await instance.DisposeAsync();
             await using (Coordination other = site.StartWithoutUpkeep())
             {
-                await other.Queues.NackAsync("q", [lease], TimeSpan.Zero, null, default);
+                await other.Queues.NackAsync("q", [lease], TimeSpan.Zero, default);
                 Assert.Single(await other.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default));
             }
 

@@ -45,7 +45,7 @@ public sealed class QueueRoundTripCountTests
                     )
                 );
                 Assert.Equal(i, TestMessages.Number(message));
-                Assert.Empty(await MeasureAsync("ack", (queues, key) => queues.AckAsync("q", [message.LeaseId], key, default)));
+                Assert.Empty(await MeasureAsync("ack", (queues, _) => queues.AckAsync("q", [message.LeaseId], default)));
             }
 
             IEnumerable<string> medians = counts

@@ -135,7 +135,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
             DeliveryId delivery = DeliveryId.Parse(first.LeaseId)!.Value;
             var tree = new QueueTree(instance.Get<CoordinationOptions>().Root, "q", delivery.Incarnation);
-            Assert.Empty(await instance.Queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await instance.Queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
             Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), s_never));
 
             var leased = new VersionedDelivery(delivery.Message, 0, new DeliveryRecord { DeliveryCount = 1 });
@@ -179,8 +179,8 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             string[] lease = [message.LeaseId];
             Assert.Empty(
                 delivery == 1
-                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, null, s_never)
-                    : await instance.Queues.AckAsync("q", lease, null, s_never)
+                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, s_never)
+                    : await instance.Queues.AckAsync("q", lease, s_never)
             );
         }
 

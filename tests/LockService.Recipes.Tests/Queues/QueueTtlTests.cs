@@ -118,7 +118,7 @@ public sealed class QueueTtlTests
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, 2 * s_ttl, default)).LeaseId];
             await site.PassAsync(s_afterTtl);
 
-            Assert.Equal(lease, await queues.ExtendAsync("q", lease, s_long, null, default));
+            Assert.Equal(lease, await queues.ExtendAsync("q", lease, s_long, default));
             Assert.Equal(1, (await queues.GetAsync("q", default))!.Leased);
             Assert.Empty(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_long, default));
             switch (end)
@@ -127,7 +127,7 @@ public sealed class QueueTtlTests
                     Assert.Empty(await queues.AckAsync("q", lease, default));
                     break;
                 case "nack":
-                    Assert.Empty(await queues.NackAsync("q", lease, s_long, null, default));
+                    Assert.Empty(await queues.NackAsync("q", lease, s_long, default));
                     break;
                 default:
                     await site.PassAsync(s_ttl);
@@ -167,7 +167,7 @@ public sealed class QueueTtlTests
             await site.PassAsync(s_afterTtl);
             await using Coordination fresh = site.StartWithoutUpkeep();
 
-            Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, null, default);
+            Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
             await site.PassAsync(TimeSpan.FromMilliseconds(200));
             fresh.Get<SharedClock>().Start(() => false);
 
@@ -216,7 +216,7 @@ public sealed class QueueTtlTests
         {
             case "returned" or "nacked with delay" or "dead":
                 LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default));
-                Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], state == "returned" ? TimeSpan.Zero : s_long, null, default));
+                Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], state == "returned" ? TimeSpan.Zero : s_long, default));
                 break;
             case "postponed":
                 Assert.Equal(MessageChange.Done, (await queues.Messages.ChangeAsync("q", id, s_long, null, null, default)).Change);

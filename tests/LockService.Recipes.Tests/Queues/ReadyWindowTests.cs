@@ -26,7 +26,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
         IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, TimeSpan.FromMinutes(5), default);
-        await instance.Queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, null, default);
+        await instance.Queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, default);
         ReadyWindow window = await OpenAsync(instance);
         QueueTree tree = window.Tail!.Tree;
 
@@ -34,7 +34,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
             new QueueUpdate.Returned(tree.Incarnation, [], [], (await instance.Direct.ExistsAsync(tree.Returns))!.Value.ModifiedZxid)
         );
         MessageName first = Assert.Single(await TakeAsync(instance, window)).Name;
-        await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, null, default);
+        await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, default);
         await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
 
         Assert.Contains(await TakeAsync(instance, window), message => message.Name != first);

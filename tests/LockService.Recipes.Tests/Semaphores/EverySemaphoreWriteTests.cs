@@ -148,9 +148,9 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
         switch (change)
         {
             case Change.Renewal:
-                return await semaphores.RenewAsync("s", leaseId!, null, key, default) is null ? "lost" : Done;
+                return await semaphores.RenewAsync("s", leaseId!, null, default) is null ? "lost" : Done;
             case Change.Release or Change.HandOver:
-                return await semaphores.ReleaseAsync("s", leaseId!, key) ? Done : "lost";
+                return await semaphores.ReleaseAsync("s", leaseId!) ? Done : "lost";
             case Change.Setting or Change.KeyedSetting:
                 return await semaphores.SetAsync("s", 7, StateCondition.None, key, default) is null ? "refused" : Done;
             case Change.Removal or Change.KeyedForcedRemoval:

@@ -38,7 +38,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             refused.State.Holders.Select(holder => (holder.Permits, holder.FencingToken))
         );
         Assert.InRange(refused.RetryAfter, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
-        Assert.True(await _two.ReleaseAsync("s", first.LeaseId, null));
+        Assert.True(await _two.ReleaseAsync("s", first.LeaseId));
         Assert.Equal(2, (await _two.GetAsync("s", default))!.Available);
         Assert.Equal(2, (await GrantedAsync(_one.AcquireAsync("s", Permits(2), default))).Permits);
     }
@@ -52,7 +52,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal(new PermitResult.LimitConflict(2, IsTooMany: false), await _two.AcquireAsync("s", Permits(limit: 3), default));
         Assert.Equal(new PermitResult.LimitConflict(2, IsTooMany: true), await _two.AcquireAsync("s", Permits(3, wait: s_long), default));
         Assert.Null((await _two.GetAsync("s", default))!.Version);
-        Assert.True(await _two.ReleaseAsync("s", grant.LeaseId, null));
+        Assert.True(await _two.ReleaseAsync("s", grant.LeaseId));
 
         Assert.Null(await _two.GetAsync("s", default));
         Assert.IsType<PermitResult.NotFound>(await _two.AcquireAsync("s", Permits(), default));
@@ -66,7 +66,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         SemaphoreState set = (await _one.SetAsync("s", 2, new StateCondition(Exists: false), null, default))!;
         Assert.Null(await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version!.Value - 1]), null, default));
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(2, limit: 2), default));
-        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
+        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId));
 
         SemaphoreState changed = (await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version.Value]), null, default))!;
 
@@ -98,19 +98,19 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         ];
         await QueueIsAsync(3);
 
-        Assert.True(await _one.ReleaseAsync("s", held[1].LeaseId, null));
+        Assert.True(await _one.ReleaseAsync("s", held[1].LeaseId));
         Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("s", Permits(), default));
         Assert.False(
             large.IsCompleted || small.Any(request => request.IsCompleted),
             "the large request does not fit and blocks the others"
         );
 
-        Assert.True(await _two.ReleaseAsync("s", held[0].LeaseId, null));
+        Assert.True(await _two.ReleaseAsync("s", held[0].LeaseId));
         PermitGrant served = await GrantedAsync(large);
         PermitResult first = await Eventually.CompletesAsync("the first small one is served as well", await Task.WhenAny(small));
         Assert.IsType<PermitResult.Granted>(first);
         Assert.Equal((0, 1), await StateAsync());
-        Assert.True(await _one.ReleaseAsync("s", served.LeaseId, null));
+        Assert.True(await _one.ReleaseAsync("s", served.LeaseId));
         await Task.WhenAll(small.Select(GrantedAsync));
     }
 
@@ -133,7 +133,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         for (int i = 0; i < permits; i++)
         {
-            Assert.True(await (elsewhere ? _two : _one).ReleaseAsync("s", held[i].LeaseId, null));
+            Assert.True(await (elsewhere ? _two : _one).ReleaseAsync("s", held[i].LeaseId));
             await Eventually.TrueAsync("one more is served", () => waiting.Count(request => request.IsCompleted) == i + 1);
         }
     }
@@ -166,7 +166,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                         held--;
                     }
 
-                    Assert.True(await (client % 3 == 0 ? _one : _two).ReleaseAsync("s", grant.LeaseId, null));
+                    Assert.True(await (client % 3 == 0 ? _one : _two).ReleaseAsync("s", grant.LeaseId));
                 }),
         ];
 
@@ -201,13 +201,13 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal((1, 0, 3), (lowered.Limit, lowered.Available, lowered.Holders.Count));
         foreach (PermitGrant one in held[..2])
         {
-            Assert.True(await _one.ReleaseAsync("s", one.LeaseId, null));
+            Assert.True(await _one.ReleaseAsync("s", one.LeaseId));
             Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("s", Permits(), default));
         }
 
         Assert.False(waiting.IsCompleted, "one permit is still out");
-        Assert.NotNull(await _two.RenewAsync("s", held[2].LeaseId, null, null, default));
-        Assert.True(await _one.ReleaseAsync("s", held[2].LeaseId, null));
+        Assert.NotNull(await _two.RenewAsync("s", held[2].LeaseId, null, default));
+        Assert.True(await _one.ReleaseAsync("s", held[2].LeaseId));
         await GrantedAsync(waiting);
     }
 
@@ -242,7 +242,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await _two.SetAsync("s", 8, StateCondition.None, null, default);
         await Task.WhenAll(small.Select(GrantedAsync));
         Assert.Equal((0, 0), await StateAsync());
-        Assert.True(await _two.ReleaseAsync("s", held.LeaseId, null));
+        Assert.True(await _two.ReleaseAsync("s", held.LeaseId));
     }
 
     [Fact]
@@ -268,7 +268,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null)
         );
 
-        Assert.Null(await _one.RenewAsync("s", held.LeaseId, null, null, default));
+        Assert.Null(await _one.RenewAsync("s", held.LeaseId, null, default));
         foreach (Task<PermitResult> one in waiting)
         {
             Assert.IsType<PermitResult.NotFound>(await Eventually.CompletesAsync("the waiter fails with not found", one));
@@ -294,7 +294,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         Assert.True(second.Version > first.Version);
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(), default));
-        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
+        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId));
         Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", null, StateCondition.None, null));
     }
 
@@ -318,8 +318,8 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal(3, (await _one.GetAsync("s", default))!.Limit);
         Assert.Equal(grants[0].LeaseId, grants[1].LeaseId);
         Assert.Equal((1, 0), await StateAsync());
-        Assert.True(await _one.ReleaseAsync("s", grants[0].LeaseId, Key("release")));
-        Assert.True(await _two.ReleaseAsync("s", grants[0].LeaseId, Key("release")));
+        Assert.True(await _one.ReleaseAsync("s", grants[0].LeaseId));
+        Assert.False(await _two.ReleaseAsync("s", grants[0].LeaseId));
         Assert.Equal(RemoveResult.Removed, await _one.RemoveAsync("s", null, StateCondition.None, Key("remove")));
         Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", null, StateCondition.None, Key("remove")));
     }
@@ -331,7 +331,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal(0, Assert.Single(await events.ReadAsync(s_long, default)).State!.Limit);
         PermitGrant grant = await GrantedAsync(_one.AcquireAsync("s", Permits(2, limit: 2), default));
         var heard = new List<SemaphoreEvent>(await Eventually.CompletesAsync("there is an event", events.ReadAsync(s_long, default)));
-        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
+        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId));
         heard.AddRange(await Eventually.CompletesAsync("there is another event", events.ReadAsync(s_long, default)));
 
         Assert.Equal([(LockEventType.Acquired, 2), (LockEventType.Released, 2)], heard.Select(change => (change.Type, change.Permits)));

@@ -62,7 +62,7 @@ public sealed class SemaphoreTimeTests
             Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
             PermitGrant later = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(limit: 1), default));
             Assert.Equal(RemoveResult.Removed, await RemoveAsync());
-            Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, null, default));
+            Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, default));
         });
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class SemaphoreTimeTests
             }
 
             TimeSpan begun = site.Now;
-            await all[1].ReleaseAsync("s", blocking.LeaseId, null);
+            await all[1].ReleaseAsync("s", blocking.LeaseId);
             await Task.WhenAll(clientsOf);
 
             // The clients arrived in batches of 100, within which the order is undefined.
@@ -168,7 +168,7 @@ public sealed class SemaphoreTimeTests
                 Assert.True(held.Count <= limit, $"{held.Count} permits are out");
                 await site.PassAsync(TimeSpan.FromMilliseconds(1));
                 held.Remove(client);
-                Assert.True(await mine.ReleaseAsync("s", grant.LeaseId, null));
+                Assert.True(await mine.ReleaseAsync("s", grant.LeaseId));
             }
         });
 }

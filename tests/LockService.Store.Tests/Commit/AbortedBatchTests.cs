@@ -26,8 +26,8 @@ public sealed class AbortedBatchTests
                 site,
                 network,
                 instance,
-                () => instance.Locks.ReleaseAsync("x", grant.LeaseId, key: null),
-                () => instance.Locks.RenewAsync("x", grant.LeaseId, ttl: null, key: null, default)
+                () => instance.Locks.ReleaseAsync("x", grant.LeaseId),
+                () => instance.Locks.RenewAsync("x", grant.LeaseId, ttl: null, default)
             );
 
             Assert.True(await instance.Locks.VerifyAsync("x", grant.LeaseId, default));

@@ -33,7 +33,6 @@ public abstract class EveryWriteTests(ZooKeeperFixture zookeeper, LossRunner und
         LaterDelivery,
         KeyedDelivery,
         Ack,
-        KeyedAck,
     }
 
     public static TheoryData<Change> All => [.. Enum.GetValues<Change>()];
@@ -106,7 +105,7 @@ public abstract class EveryWriteTests(ZooKeeperFixture zookeeper, LossRunner und
                 return [];
             case Change.Setting or Change.KeyedSetting or Change.Removal or Change.KeyedRemoval:
                 return [$"{(await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never))!.Version}"];
-            case Change.FirstDelivery or Change.LaterDelivery or Change.KeyedDelivery or Change.Ack or Change.KeyedAck:
+            case Change.FirstDelivery or Change.LaterDelivery or Change.KeyedDelivery or Change.Ack:
                 await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
                 break;
             default:
@@ -158,7 +157,7 @@ public abstract class EveryWriteTests(ZooKeeperFixture zookeeper, LossRunner und
                 Assert.Equal(change == Change.LaterDelivery ? 2 : 1, only.DeliveryCount);
                 return only.LeaseId;
             default:
-                return $"lost {string.Join(',', await instance.Queues.AckAsync("q", prepared, key, s_never))}";
+                return $"lost {string.Join(',', await instance.Queues.AckAsync("q", prepared, s_never))}";
         }
     }
 

@@ -95,15 +95,13 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     [Theory]
     [InlineData("acquire")]
     [InlineData("wait")]
-    [InlineData("renew")]
-    [InlineData("release")]
     [InlineData("increment")]
     [InlineData("set")]
     [InlineData("remove")]
     public async Task Keyed_write_whose_record_is_denied_fails_at_once_and_is_not_applied(string verb)
     {
         Coordination instance = _instances.Start();
-        LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, s_never));
+        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, s_never));
         await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, s_never);
         KeyedRequest key = Key("k", scope: verb);
         string shard = $"/lockservice/idempotency/{key.Shard}";
@@ -118,8 +116,6 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
             {
                 "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, s_never),
                 "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, s_never),
-                "renew" => instance.Locks.RenewAsync("report", grant.LeaseId, null, key, s_never),
-                "release" => instance.Locks.ReleaseAsync("report", grant.LeaseId, key),
                 "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never),
                 "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, s_never),
                 _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, s_never),

@@ -64,7 +64,7 @@ public sealed class StreamAlignmentTests
                 {
                     MemberLease lease = (await near.Groups.JoinAsync("g", new JoinOptions { Member = "ann" }, default))!;
                     await site.PassAsync(20 * s_brief);
-                    await near.Groups.LeaveAsync("g", lease.LeaseId, null);
+                    await near.Groups.LeaveAsync("g", lease.LeaseId);
                 },
                 events => Assert.Single(events, change => change is { Type: GroupEventType.Joined } or { State.Members: [_] })
             );

@@ -174,12 +174,13 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         );
         IReadOnlyList<LeasedMessage> all = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
         string[] leases = [.. all.Select(message => message.LeaseId)];
-        IReadOnlyList<string>[] acks = await LosingAsync(instance, sessionToo, key => instance.Queues.AckAsync("q", leases, key, s_never));
+        IReadOnlyList<string>[] acks = await LosingAsync(instance, sessionToo, _ => instance.Queues.AckAsync("q", leases, s_never));
 
         Assert.Equal(ids[0], ids[1]);
         Assert.Equal(3, all.Count);
         Assert.Equal(ids[0], all.Skip(1).Select(message => message.MessageId));
-        Assert.All(acks, Assert.Empty);
+        Assert.Empty(acks[0]);
+        Assert.Equal(leases, acks[1]);
         Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Messages));
     }
 

@@ -96,8 +96,8 @@ public sealed class AccountShareTests
 
             Assert.Equal(2, (await instance.Counters.IncrementAsync("old", new IncrementOptions(), default)).Value);
             Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_day, null, default));
-            Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, null, default));
-            Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId, null));
+            Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, default));
+            Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId));
             await instance.Queues.RemoveAsync("q", StateCondition.None, null, default);
             await site.PassAsync(TimeSpan.FromSeconds(5));
 
@@ -118,7 +118,7 @@ public sealed class AccountShareTests
             for (int i = 0; i < 200; i++)
             {
                 LockGrant lease = await AcquireAsync(instance, $"l{i}", s_largeLock);
-                Assert.True(await instance.Locks.ReleaseAsync(lease.Name, lease.LeaseId, null));
+                Assert.True(await instance.Locks.ReleaseAsync(lease.Name, lease.LeaseId));
             }
         });
 
@@ -144,7 +144,7 @@ public sealed class AccountShareTests
             [
                 .. accounts.Select(account => TryAsync(account, () => StoreAsync(site, instance, "messages", 0))),
             ];
-            Task<bool> release = AsAsync(Greedy, () => instance.Locks.ReleaseAsync("shared", held.LeaseId, null));
+            Task<bool> release = AsAsync(Greedy, () => instance.Locks.ReleaseAsync("shared", held.LeaseId));
 
             bool[] expected = [false, true, false, true, false];
             Assert.Equal(expected, (await Task.WhenAll(acquires)).Select(rejection => rejection is not null));
@@ -186,7 +186,7 @@ public sealed class AccountShareTests
             );
             await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
 
-            Assert.True(await AsAsync(Modest, () => instance.Locks.ReleaseAsync("wanted", held.LeaseId, null)));
+            Assert.True(await AsAsync(Modest, () => instance.Locks.ReleaseAsync("wanted", held.LeaseId)));
 
             Assert.Equal("wanted", (await waiter).Name);
         });
@@ -303,7 +303,7 @@ public sealed class AccountShareTests
                 break;
             case "minimum holds":
                 LockGrant briefly = await AcquireAsync(instance, name, s_lock with { MinHold = TimeSpan.FromDays(31) });
-                await AsAsync(null, () => instance.Locks.ReleaseAsync(name, briefly.LeaseId, null));
+                await AsAsync(null, () => instance.Locks.ReleaseAsync(name, briefly.LeaseId));
                 break;
             case "lock delays":
                 await AcquireAsync(instance, name, s_lock with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) });
@@ -355,12 +355,12 @@ public sealed class AccountShareTests
                 break;
             case "deduplication keys":
                 await instance.Queues.EnqueueAsync("q", [new NewMessage(Json(1)) { DeduplicationKey = name }], null, default);
-                await instance.Queues.AckAsync("q", [await DequeueAsync()], null, default);
+                await instance.Queues.AckAsync("q", [await DequeueAsync()], default);
                 break;
             case "dead letters":
                 await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, default);
                 await instance.Queues.EnqueueAsync("q", [new NewMessage(Json(1))], null, default);
-                await instance.Queues.NackAsync("q", [await DequeueAsync()], TimeSpan.Zero, null, default, new string('x', 1_000));
+                await instance.Queues.NackAsync("q", [await DequeueAsync()], TimeSpan.Zero, default, new string('x', 1_000));
                 break;
             case "configuration keys":
                 await PutAsync(instance, name, s_body);

@@ -32,9 +32,9 @@ public sealed class BacklogGrowthTests
             await FillAsync(account, async _ =>
             {
                 held.Add(await DequeueAsync(queues, "q", 1));
-                await (nacksAtOnce ? queues.NackAsync("q", held[^1], s_delay, null, default) : Task.CompletedTask);
+                await (nacksAtOnce ? queues.NackAsync("q", held[^1], s_delay, default) : Task.CompletedTask);
             });
-            await Task.WhenAll(held.Select(leases => queues.NackAsync("q", leases, s_delay, null, default)));
+            await Task.WhenAll(held.Select(leases => queues.NackAsync("q", leases, s_delay, default)));
 
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_lock, default));
             Assert.Single(await DequeueAsync(queues, "other", 1));
@@ -42,7 +42,7 @@ public sealed class BacklogGrowthTests
             await site.PassAsync(2 * s_delay);
             while (await DequeueAsync(queues, "q", 20) is { Length: > 0 } leases)
             {
-                await queues.AckAsync("q", leases, null, default);
+                await queues.AckAsync("q", leases, default);
             }
 
             Assert.Null((await queues.GetAsync("q", default))!.OldestAge);
@@ -82,7 +82,7 @@ public sealed class BacklogGrowthTests
             QueueRecipe queues = site.Start(options => options with { ZooKeeperMegabytes = 2 }).Queues;
             await FillAsync(null, i => EnqueueAsync(queues, $"q{i}", 30));
             await FillAsync(null, async i =>
-                await queues.NackAsync($"q{i}", await DequeueAsync(queues, $"q{i}", 10), TimeSpan.Zero, null, default)
+                await queues.NackAsync($"q{i}", await DequeueAsync(queues, $"q{i}", 10), TimeSpan.Zero, default)
             );
 
             Assert.Equal(10, (await DequeueAsync(queues, "q0", 30)).Length);

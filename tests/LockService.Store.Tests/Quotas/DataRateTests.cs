@@ -84,7 +84,7 @@ public sealed class DataRateTests
             // account's other writes for 18 s at 0.5 MiB per second. The limiter therefore counts them only up to the account's burst size.
             for (int i = 0; i < 3_000; i++)
             {
-                Assert.NotNull(await instance.Locks.RenewAsync("l", lease.LeaseId, null, null, default));
+                Assert.NotNull(await instance.Locks.RenewAsync("l", lease.LeaseId, null, default));
             }
 
             QuotaExceededException? rejection = await TryAsync(Greedy, () => EnqueueAsync(instance, s_large));

@@ -88,7 +88,7 @@ public sealed class RecordBudgetTests
                 await AsAsync(Modest, () => IncrementAsync(instances[i % 2], -i));
             }
 
-            Assert.True(await instance.Locks.ReleaseAsync("l", lease.LeaseId, null));
+            Assert.True(await instance.Locks.ReleaseAsync("l", lease.LeaseId));
         });
 
     [Fact]

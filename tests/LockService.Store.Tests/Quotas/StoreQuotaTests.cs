@@ -50,7 +50,7 @@ public sealed class StoreQuotaTests : IAsyncLifetime
         Assert.Equal(("stored bytes", 139_809), (rejection.What, rejection.Limit));
         Assert.InRange(rejection.Used, rejection.Limit - 15_000, rejection.Limit);
         await AssertRejectedAsync(() => instance.Queues.EnqueueAsync("old", s_message, null, default));
-        Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, Key("renew"), default));
+        Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, default));
         Assert.Equal(2, (await instance.Counters.IncrementAsync("old", new IncrementOptions(), default)).Value);
         IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
             "old",
@@ -61,11 +61,11 @@ public sealed class StoreQuotaTests : IAsyncLifetime
             default
         );
         Assert.Equal(3, messages.Count);
-        Assert.Empty(await instance.Queues.ExtendAsync("old", [messages[0].LeaseId], TimeSpan.FromMinutes(2), null, default));
-        Assert.Empty(await instance.Queues.NackAsync("old", [messages[0].LeaseId], TimeSpan.Zero, null, default, "It takes room."));
+        Assert.Empty(await instance.Queues.ExtendAsync("old", [messages[0].LeaseId], TimeSpan.FromMinutes(2), default));
+        Assert.Empty(await instance.Queues.NackAsync("old", [messages[0].LeaseId], TimeSpan.Zero, default, "It takes room."));
         Assert.Null((await instance.Queues.Messages.FindAsync("old", messages[0].MessageId, default))!.Deliveries[0].Reason);
-        Assert.Empty(await instance.Queues.AckAsync("old", [messages[1].LeaseId], null, default));
-        Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId, null));
+        Assert.Empty(await instance.Queues.AckAsync("old", [messages[1].LeaseId], default));
+        Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId));
         await TestInstances.GrantedAsync(waiter);
     }
 
@@ -86,8 +86,8 @@ public sealed class StoreQuotaTests : IAsyncLifetime
             LockGrant lease = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync($"new{i}", s_try with { Key = Key($"acquire{i}") }, default)
             );
-            Assert.NotNull(await instance.Locks.RenewAsync($"new{i}", lease.LeaseId, null, Key($"renew{i}"), default));
-            Assert.True(await instance.Locks.ReleaseAsync($"new{i}", lease.LeaseId, Key($"release{i}")));
+            Assert.NotNull(await instance.Locks.RenewAsync($"new{i}", lease.LeaseId, null, default));
+            Assert.True(await instance.Locks.ReleaseAsync($"new{i}", lease.LeaseId));
         }
 
         await AssertRejectedAsync(() => instance.Counters.IncrementAsync("another", new IncrementOptions(), default));

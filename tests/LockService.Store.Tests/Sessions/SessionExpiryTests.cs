@@ -48,7 +48,7 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Stat before = await LeaseStatAsync("report");
 
         LockGrant? renewed = await ExpireSessionDuringAsync(loss, () =>
-            _instance.Locks.RenewAsync("report", grant.LeaseId, ttl: null, key: null, CancellationToken.None)
+            _instance.Locks.RenewAsync("report", grant.LeaseId, ttl: null, CancellationToken.None)
         );
 
         Assert.Equal(grant.FencingToken, renewed?.FencingToken);
@@ -62,7 +62,7 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
         LockGrant grant = await AcquireAsync("report");
 
         // A second execution would find the lease gone and return false.
-        Assert.True(await ExpireSessionDuringAsync(loss, () => _instance.Locks.ReleaseAsync("report", grant.LeaseId, key: null)));
+        Assert.True(await ExpireSessionDuringAsync(loss, () => _instance.Locks.ReleaseAsync("report", grant.LeaseId)));
 
         Assert.Empty((await _instance.Locks.GetAsync("report", CancellationToken.None)).Holders);
     }

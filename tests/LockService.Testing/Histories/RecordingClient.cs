@@ -62,12 +62,12 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         return Record(wanted, await caller.PostAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }));
     }
 
-    /// <summary>Releases a lease, retrying with the same idempotency key until the outcome is known.</summary>
+    /// <summary>Releases a lease, retrying with the same idempotency key until the lease has certainly ended.</summary>
     public async Task<LockOperation> ReleaseInsistentlyAsync(int instance, LockOperation grant, CancellationToken giveUp)
     {
         LockOperation wanted = Later(instance, LockCall.Release, grant);
         string key = string.Create(CultureInfo.InvariantCulture, $"release-{grant.Owner}");
-        return Record(wanted, (await caller.SettleAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }, key, giveUp)).Reply);
+        return Record(wanted, (await caller.SettleAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }, key, giveUp)).LeaseEndReply);
     }
 
     /// <summary>Reads a lock's holders and waiters, and records them as a <see cref="QueueSighting"/>.</summary>

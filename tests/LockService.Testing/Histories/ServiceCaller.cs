@@ -205,4 +205,14 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
 /// <summary>The result of a command that was retried with its idempotency key.</summary>
 /// <param name="Reply">The last response, or null if the outcome is still unknown.</param>
 /// <param name="WasOpen">Whether any attempt had an unknown outcome (no response, or 504).</param>
-public sealed record SettledReply(Reply? Reply, bool WasOpen);
+public sealed record SettledReply(Reply? Reply, bool WasOpen)
+{
+    /// <summary>
+    /// For a command that ends a lease: whether the retry found the lease ended after an attempt with an unknown outcome. Such a command
+    /// has no idempotency record, so either that attempt was applied or the lease ended in another way.
+    /// </summary>
+    public bool MayHaveEndedLease => WasOpen && Reply?.Status == HttpStatusCode.Gone;
+
+    /// <summary>The response to a command that ends a lease, or null if it is unknown whether the command was applied.</summary>
+    public Reply? LeaseEndReply => MayHaveEndedLease ? null : Reply;
+}

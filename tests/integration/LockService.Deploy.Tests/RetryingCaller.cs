@@ -6,7 +6,10 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>Retries with the same idempotency key after a connection error, 503 or 504. Any other error fails the test.</summary>
+/// <summary>
+/// Retries with the same idempotency key after a connection error, 503 or 504. Any other error fails the test, except for the 410 that the
+/// retry of an applied release or acknowledgement gets.
+/// </summary>
 internal sealed class RetryingCaller(Uri address) : IDisposable
 {
     private const int MaxAttempts = 30;
@@ -28,6 +31,7 @@ internal sealed class RetryingCaller(Uri address) : IDisposable
     private async Task<JsonNode> SendAsync(HttpMethod method, string path, object? body)
     {
         string key = $"{Guid.NewGuid()}";
+        bool endsLease = path.Split('/')[^1] is "release" or "ack";
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             using var request = new HttpRequestMessage(method, $"/v1/{path}")
@@ -40,7 +44,7 @@ internal sealed class RetryingCaller(Uri address) : IDisposable
             {
                 using HttpResponseMessage response = await _http.SendAsync(request);
                 string text = await response.Content.ReadAsStringAsync();
-                if (response.IsSuccessStatusCode)
+                if (response.IsSuccessStatusCode || (endsLease && attempt > 0 && response.StatusCode == HttpStatusCode.Gone))
                 {
                     Interlocked.Increment(ref _succeeded);
                     return JsonNode.Parse(text.Length > 0 ? text : "{}")!;

@@ -33,7 +33,7 @@ internal static class GroupEndpoints
             .WithProblem<NameTakenException>(ProblemKind.NameTaken)
             .TakingIdempotencyKeys();
         groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
-        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         groups
             .MapPost("/{name}/assignment", AssignAsync)
             .WithName("getAssignment")
@@ -97,7 +97,7 @@ internal static class GroupEndpoints
     /// <summary>Leave a group</summary>
     /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, GroupRecipe groups) =>
-        await groups.LeaveAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+        await groups.LeaveAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Remove a member</summary>
     /// <remarks>

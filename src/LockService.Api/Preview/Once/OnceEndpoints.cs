@@ -38,11 +38,11 @@ internal static class OnceEndpoints
             .WithCommandProblems()
             .TakingIdempotencyKeys()
             .ServingHolders();
-        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
+        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
         once.MapPost("/{name}/release", ReleaseAsync)
             .WithName("releaseOnce")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
+            .IgnoringIdempotencyKeys()
             .ServingHolders();
         once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
     }
@@ -110,14 +110,14 @@ internal static class OnceEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        LockGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
     /// <summary>Release the loader's lease</summary>
     /// <remarks>Gives up without publishing a value. The next waiter becomes the loader.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, OnceRecipe once) =>
-        await once.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+        await once.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Invalidate a value</summary>
     /// <remarks>

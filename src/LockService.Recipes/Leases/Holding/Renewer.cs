@@ -38,26 +38,24 @@ internal sealed class Renewer(
     /// </summary>
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
 
-    /// <returns>Null if the lease has ended or reached its maximum hold time, or if the idempotency record already exists.</returns>
+    /// <returns>Null if the lease has ended or reached its maximum hold time, or if an extra operation failed.</returns>
     internal Task<LockGrant?> RenewAsync(
         Lease lease,
         RenewTerms terms,
-        IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken
-    ) => RunAsync(NewRenewal(lease, terms, record), deadline, cancellationToken);
+    ) => RunAsync(NewRenewal(lease, terms), deadline, cancellationToken);
 
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
     internal Task<LockGrant?> RenewSeenAsync(SeenLease seen, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
-        RunAsync(NewRenewal(seen.Lease, terms, record: null, seen), deadline, cancellationToken);
+        RunAsync(NewRenewal(seen.Lease, terms, seen), deadline, cancellationToken);
 
     /// <summary>Renews a lease, and changes its resource's queue in the same transaction.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
     internal Task<LockGrant?> RenewWithQueueChangeAsync(
         Lease lease,
         RenewTerms terms,
-        IdempotencyRecord? record,
         Func<LeaseDocument, LeaseDocument> change,
         Deadline deadline
     )
@@ -66,7 +64,7 @@ internal sealed class Renewer(
 
         // A write from cached state may first pause for another instance's turn, and that pause would count against the lease's TTL.
         document.IgnoresCache = true;
-        return RunWithDocumentAsync(NewRenewal(lease, terms, record), document, change, deadline, CancellationToken.None);
+        return RunWithDocumentAsync(NewRenewal(lease, terms), document, change, deadline, CancellationToken.None);
     }
 
     /// <summary>
@@ -75,11 +73,11 @@ internal sealed class Renewer(
     internal Task<LockGrant?> ReplayAsync(string root, StoredOutcome outcome, TimeSpan waited, Deadline deadline)
     {
         var terms = new RenewTerms(Ttl: null, waited);
-        return RenewAsync(Lease.FromOutcome(root, outcome.Json), terms, record: null, deadline, CancellationToken.None);
+        return RenewAsync(Lease.FromOutcome(root, outcome.Json), terms, deadline, CancellationToken.None);
     }
 
-    private Renewal NewRenewal(Lease lease, RenewTerms terms, IdempotencyRecord? record, SeenLease? seen = null) =>
-        new(this, leaseReader, observer, lease, terms, record) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
+    private Renewal NewRenewal(Lease lease, RenewTerms terms, SeenLease? seen = null) =>
+        new(this, leaseReader, observer, lease, terms) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
 
     private async Task<LockGrant?> RunAsync(Renewal renewal, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -209,8 +207,7 @@ internal sealed class Renewer(
         LeaseReader leaseReader,
         LeaseObserver observer,
         Lease lease,
-        RenewTerms terms,
-        IdempotencyRecord? record
+        RenewTerms terms
     ) : TransactionParticipant(lease.Resource.Path)
     {
         internal Lease Lease => lease;
@@ -256,14 +253,13 @@ internal sealed class Renewer(
 
         internal override void AddTo(AtomicWrite write)
         {
-            (int version, HeldLease held, LockGrant grant, _) = Prepared!;
+            (int version, HeldLease held, _, _) = Prepared!;
             using (write.ChargeTo(held.Record.Account, QuotaClass.Exempt))
             {
                 write.SetData(lease.Path, held.Record.ToBytes(), version);
             }
 
             terms.ExtraOperations?.Invoke(write);
-            record?.AddTo(write, Lease.ToOutcome(grant.LeaseId));
         }
     }
 
@@ -286,4 +282,11 @@ internal readonly record struct RenewTerms(TimeSpan? Ttl, TimeSpan Waited = defa
 {
     /// <summary>Adds further operations to the renewal's transaction; null for none.</summary>
     internal Action<AtomicWrite>? ExtraOperations { get; init; }
+
+    /// <summary>Adds the idempotency record, if any, of a request that does more than renew the lease.</summary>
+    internal RenewTerms WithRecord(IdempotencyRecord? record, Lease lease) =>
+        this with
+        {
+            ExtraOperations = ExtraOperations + (write => record?.AddTo(write, Lease.ToOutcome(lease.Id))),
+        };
 }

@@ -420,7 +420,7 @@ internal sealed class Acquisition(
         if (age > s_maxGrantAge || age > ttl / 4)
         {
             var terms = new RenewTerms(ttl, clock.GetElapsedTime(request.ArrivedAt));
-            return await renewer.RenewAsync(request.Lease, terms, record: null, pipelines.NewDeadline(), cancellationToken)
+            return await renewer.RenewAsync(request.Lease, terms, pipelines.NewDeadline(), cancellationToken)
                 ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
         }
 

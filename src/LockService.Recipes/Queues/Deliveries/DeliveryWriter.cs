@@ -90,13 +90,13 @@ internal sealed class DeliveryWriter(
     }
 
     /// <summary>Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted.</summary>
-    internal QueuePlan<T> Plan<T>(T result, QueueTree tree, IReadOnlyList<DeliveryTransition> transitions, Action<AtomicWrite> addRecord) =>
+    internal QueuePlan<T> Plan<T>(T result, QueueTree tree, IReadOnlyList<DeliveryTransition> transitions, Action<AtomicWrite>? addRecord = null) =>
         new(
             result,
             write =>
             {
                 AddTo(write.Check(tree.Tail, -1), tree, transitions);
-                addRecord(write);
+                addRecord?.Invoke(write);
             },
             written => OnCommitted(tree, transitions, written)
         );

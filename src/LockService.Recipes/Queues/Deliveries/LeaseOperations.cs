@@ -3,7 +3,6 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
-using LockService.Store.Idempotency;
 using LockService.Store.Instances;
 using LockService.ZooKeeper;
 
@@ -34,7 +33,6 @@ internal sealed class LeaseOperations(
         IReadOnlyList<string> leaseIds,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         bool isExtension,
-        IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken
     )
@@ -76,7 +74,7 @@ internal sealed class LeaseOperations(
                     new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
                 ),
             ];
-            return deliveries.Plan(lost, tail.Tree, transitions, write => record?.AddTo(write, QueueOutcome.Of(lost)));
+            return deliveries.Plan(lost, tail.Tree, transitions);
         }
     }
 
@@ -98,7 +96,6 @@ internal sealed class LeaseOperations(
         CachedQueue queue,
         IReadOnlyList<string> leaseIds,
         TimeSpan atLeast,
-        IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken = default
     ) =>
@@ -107,7 +104,6 @@ internal sealed class LeaseOperations(
             leaseIds,
             (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
             isExtension: true,
-            record,
             deadline,
             cancellationToken
         );
@@ -123,7 +119,7 @@ internal sealed class LeaseOperations(
         Deadline deadline
     )
     {
-        IReadOnlyList<string> lost = await ExtendAsync(queue, leaseIds, lease, record: null, deadline);
+        IReadOnlyList<string> lost = await ExtendAsync(queue, leaseIds, lease, deadline);
         DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
         if (held.Length == 0 || queue.Tail is not { } tail)
         {

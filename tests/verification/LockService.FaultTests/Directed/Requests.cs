@@ -25,23 +25,25 @@ internal sealed class Requests(params IReadOnlyList<Instance> instances)
     /// <summary>Sends a DELETE that must succeed.</summary>
     internal Task<Reply> DeleteAsync(string path) => WriteAsync(HttpMethod.Delete, path, body: null);
 
-    /// <summary>Ends a lease with a POST that must succeed.</summary>
-    internal Task<Reply> EndAsync(string path, Reply lease) => PostAsync(path, new { leaseId = lease.Text("leaseId") });
+    /// <summary>Ends a lease that must still be held.</summary>
+    internal async Task EndAsync(string path, Reply lease)
+    {
+        if (!await TryEndAsync(path, lease.Text("leaseId")))
+        {
+            throw new InvalidOperationException($"POST {path} was rejected.");
+        }
+    }
+
+    /// <summary>Ends a lease.</summary>
+    /// <returns>False if the request was certainly rejected, for example because the lease had already ended.</returns>
+    internal async Task<bool> TryEndAsync(string path, string leaseId)
+    {
+        SettledReply settled = await SettleAsync(HttpMethod.Post, path, new { leaseId });
+        return settled.Reply!.Status == HttpStatusCode.NoContent || settled.MayHaveEndedLease;
+    }
 
     /// <summary>Sends a write that may be rejected.</summary>
-    internal async Task<Reply> TryAsync(HttpMethod method, string path, object? body)
-    {
-        using var giveUp = new CancellationTokenSource(s_patience, TimeProvider.System);
-        SettledReply settled = await _caller.SettleAsync(
-            Interlocked.Increment(ref _next),
-            new ServiceCommand(method, path, body),
-            $"{Guid.NewGuid()}",
-            giveUp.Token
-        );
-        return settled.Reply is { } reply && !ServiceCaller.NeedsRepetition(reply)
-            ? reply
-            : throw new TimeoutException($"{method} {path} had no result within {s_patience.TotalSeconds} s.");
-    }
+    internal async Task<Reply> TryAsync(HttpMethod method, string path, object? body) => (await SettleAsync(method, path, body)).Reply!;
 
     /// <summary>Sends a read, whose status may be anything but 503.</summary>
     internal async Task<Reply> GetAsync(string path)
@@ -55,6 +57,20 @@ internal sealed class Requests(params IReadOnlyList<Instance> instances)
             s_patience
         );
         return reply!;
+    }
+
+    private async Task<SettledReply> SettleAsync(HttpMethod method, string path, object? body)
+    {
+        using var giveUp = new CancellationTokenSource(s_patience, TimeProvider.System);
+        SettledReply settled = await _caller.SettleAsync(
+            Interlocked.Increment(ref _next),
+            new ServiceCommand(method, path, body),
+            $"{Guid.NewGuid()}",
+            giveUp.Token
+        );
+        return settled.Reply is { } reply && !ServiceCaller.NeedsRepetition(reply)
+            ? settled
+            : throw new TimeoutException($"{method} {path} had no result within {s_patience.TotalSeconds} s.");
     }
 
     private async Task<Reply> WriteAsync(HttpMethod method, string path, object? body)

@@ -102,10 +102,9 @@ internal sealed class HeldLockWorkload(FaultCluster cluster, ServiceCaller idle,
 
     private async Task ReleaseAsync(HeldLock held)
     {
-        Reply reply = await _holder.TryAsync(HttpMethod.Post, $"{held.Path}/release", new { leaseId = held.LeaseId });
-        if (reply.Status != HttpStatusCode.NoContent)
+        if (!await _holder.TryEndAsync($"{held.Path}/release", held.LeaseId))
         {
-            _violations.Enqueue($"The holder of {held.Path} has lost a lease with a TTL of a day: its release returned {reply}");
+            _violations.Enqueue($"The holder of {held.Path} has lost a lease with a TTL of a day: its release was rejected.");
         }
     }
 

@@ -281,7 +281,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         string key = string.Create(CultureInfo.InvariantCulture, $"{name}-{verb}-{Interlocked.Increment(ref _keys)}");
         SettledReply settled = await caller.SettleAsync(instance, Path(verb), body, key, giveUp);
         Count(settled.Reply is null ? "unresolved" : "retried, applied", when: settled.WasOpen);
-        return settled.Reply;
+        return verb == "ack" ? settled.LeaseEndReply : settled.Reply;
     }
 
     /// <summary>Keeps the cached queue length up to date. The producers pause while that length is above the limit.</summary>

@@ -172,7 +172,7 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
                     $"release-{granted.Owner}",
                     giveUp
                 )
-            ).Reply,
+            ).LeaseEndReply,
             410
         );
     }

@@ -88,7 +88,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     internal async Task LeaveAsync()
     {
         Crash();
-        await AskAsync<object>(async (service, _) => await service.Groups.LeaveAsync(role.Group, _leaseId, null) ? new object() : null);
+        await AskAsync<object>(async (service, _) => await service.Groups.LeaveAsync(role.Group, _leaseId) ? new object() : null);
     }
 
     /// <summary>Crashes the process: it stops working without leaving the group.</summary>

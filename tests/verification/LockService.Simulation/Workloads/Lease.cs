@@ -2,7 +2,6 @@ using LockService.Recipes;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Semaphores;
-using LockService.Store.Requests;
 
 namespace LockService.Simulation.Workloads;
 
@@ -42,12 +41,11 @@ internal abstract record Prize(string Name, bool Shared)
         Coordination service,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken aborted
     );
 
     /// <returns>False if the lease had already ended.</returns>
-    internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key);
+    internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId);
 
     private protected static Lease Ended { get; } = new("", 0, default, default);
 
@@ -75,28 +73,26 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
         Coordination service,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken aborted
     )
     {
         if (!IsReacquired || ttl is null)
         {
-            return await service.Locks.RenewAsync(Name, leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
+            return await service.Locks.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
         }
 
         var again = new AcquireOptions
         {
             LeaseId = leaseId,
             Ttl = ttl.Value,
-            Key = key,
             Owner = "",
             Mode = Shared ? LockMode.Shared : LockMode.Exclusive,
         };
         return await service.Locks.AcquireAsync(Name, again, aborted) is AcquireResult.Granted(var back) ? Of(back) : null;
     }
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.Locks.ReleaseAsync(Name, leaseId, key, reopens: Reopens);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
+        service.Locks.ReleaseAsync(Name, leaseId, reopens: Reopens);
 }
 
 internal sealed record Lead(string Name) : Prize(Name, false)
@@ -122,12 +118,11 @@ internal sealed record Lead(string Name) : Prize(Name, false)
         Coordination service,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken aborted
-    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted) is { } lead ? Of(lead) : null;
+    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, aborted) is { } lead ? Of(lead) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.Elections.ResignAsync(Name, leaseId, key);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
+        service.Elections.ResignAsync(Name, leaseId);
 
     private static Lease Of(Leadership lead) => new(lead.LeaseId, lead.Term, lead.Ttl, lead.Waited);
 }
@@ -158,12 +153,11 @@ internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
         Coordination service,
         string leaseId,
         TimeSpan? ttl,
-        KeyedRequest? key,
         CancellationToken aborted
-    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
+    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.Semaphores.ReleaseAsync(Name, leaseId, key);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
+        service.Semaphores.ReleaseAsync(Name, leaseId);
 
     private static Lease Of(PermitGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }

@@ -18,7 +18,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     private readonly Random _random = cluster.Random;
     private readonly CommandClient _commands = new(cluster, $"{name}-command");
     private int _owners;
-    private int _renewals;
 
     /// <summary>Acquires a resource and records the result.</summary>
     /// <param name="prize">The resource.</param>
@@ -66,19 +65,19 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         }
     }
 
-    /// <summary>Renews a lease. Some renewals use an idempotency key and are retried at other instances.</summary>
+    /// <summary>Renews a lease. Some renewals are retried at other instances.</summary>
     internal async Task RenewAsync(Held held)
     {
         LockOperation wanted = Later(LockCall.Renew, held);
         TimeSpan? ttl = features.ChangedTtls && _random.Next(2) == 0 ? TimeSpan.FromMilliseconds(_random.Next(500, 4_000)) : null;
         wanted = wanted with { Ttl = ttl * (1 - cluster.Drift) ?? wanted.Ttl };
-        string? key = features.NextIsKeyed() ? string.Create(CultureInfo.InvariantCulture, $"{name}-{++_renewals}") : null;
-        Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: false);
-        while (key is not null && answer.NeedsRepetition && MayRepeat(wanted))
+        bool insists = features.NextIsKeyed();
+        Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: false);
+        while (insists && answer.NeedsRepetition && MayRepeat(wanted))
         {
             await PauseAsync(5, 100);
             wanted = wanted with { Instance = wanted.Instance + 1, Repeated = history.Now };
-            answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: true);
+            answer = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: true);
         }
 
         Record(wanted, answer);
@@ -86,19 +85,22 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
 
     /// <summary>Releases a lease.</summary>
     /// <param name="held">The lease.</param>
-    /// <param name="insists">Whether to use an idempotency key and retry at other instances until the outcome is known.</param>
+    /// <param name="insists">Whether to retry at other instances until the lease has certainly ended.</param>
     internal async Task ReleaseAsync(Held held, bool insists)
     {
         LockOperation wanted = Later(LockCall.Release, held);
         int instance = wanted.Instance;
-        Answer<Lease> answer = await ReleaseOnceAsync(instance, held, insists, repeats: false);
+        Answer<Lease> answer = await ReleaseOnceAsync(instance, held, repeats: false);
+        bool wasOpen = answer.IsOpen;
         while (insists && answer.NeedsRepetition && MayRepeat(wanted))
         {
             await PauseAsync(10, 200);
-            answer = await ReleaseOnceAsync(++instance, held, insists, repeats: true);
+            answer = await ReleaseOnceAsync(++instance, held, repeats: true);
+            wasOpen |= answer.IsOpen;
         }
 
-        Record(wanted, answer);
+        // A release has no idempotency record, so a rejected retry does not show whether an earlier attempt was applied.
+        Record(wanted, wasOpen && answer.Outcome == CallOutcome.Rejected ? default : answer);
     }
 
     /// <summary>Binds a new configuration key to a lease. The key must be gone at the end of the run.</summary>
@@ -221,22 +223,22 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         );
     }
 
-    private Task<Answer<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, string? key, bool repeats) =>
+    private Task<Answer<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, bool repeats) =>
         cluster.Caller.AskAsync(
             instance,
             async (service, aborted) =>
-                await held.Prize.RenewAsync(service, held.LeaseId, ttl, key is null ? null : Caller.Key("renew", key), aborted) is { } lease
+                await held.Prize.RenewAsync(service, held.LeaseId, ttl, aborted) is { } lease
                     ? new Answer<Lease>(Answer<Lease>.Ok, lease)
                     : new Answer<Lease>(Answer<Lease>.Ended),
             repeats: repeats
         );
 
-    private Task<Answer<Lease>> ReleaseOnceAsync(int instance, Held held, bool isKeyed, bool repeats) =>
+    private Task<Answer<Lease>> ReleaseOnceAsync(int instance, Held held, bool repeats) =>
         cluster.Caller.AskAsync(
             instance,
             async (service, _) =>
                 new Answer<Lease>(
-                    await held.Prize.ReleaseAsync(service, held.LeaseId, isKeyed ? Caller.Key("release", held.Operation.Owner) : null)
+                    await held.Prize.ReleaseAsync(service, held.LeaseId)
                         ? Answer<Lease>.Ok
                         : Answer<Lease>.Ended
                 ),

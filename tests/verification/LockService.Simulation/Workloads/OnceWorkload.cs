@@ -120,7 +120,7 @@ internal sealed class OnceWorkload : IWorkload
             case 1:
                 _turns.Add(turn with { Until = Earlier(turn.Until) });
                 await _client.AskAsync(isKeyed: false, async (service, _, _) =>
-                    new Answer<bool>(Answer<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId, null))
+                    new Answer<bool>(Answer<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId))
                 );
                 return;
             case 2:
@@ -133,7 +133,7 @@ internal sealed class OnceWorkload : IWorkload
                 TimeSpan sent = _client.Now;
                 Answer<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
                     new Answer<bool>(
-                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, null, aborted) is null
+                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, aborted) is null
                             ? Answer<bool>.Ended
                             : Answer<bool>.Ok
                     )

@@ -22,6 +22,7 @@ internal sealed class QueueWorkload : IWorkload
     private readonly Cluster _cluster;
     private readonly Random _random;
     private readonly QueueChecker _checker;
+    private readonly CommandClient _commands;
     private readonly TimeSpan _lease;
     private int _producers;
     private int _keys;
@@ -30,6 +31,7 @@ internal sealed class QueueWorkload : IWorkload
     internal QueueWorkload(Cluster cluster)
     {
         (_cluster, _random) = (cluster, cluster.Random);
+        _commands = new CommandClient(cluster, Name);
         _checker = new QueueChecker(cluster.Outside.Clock);
         _lease = TimeSpan.FromMilliseconds(_random.Next(500, 3_000));
     }
@@ -199,8 +201,8 @@ internal sealed class QueueWorkload : IWorkload
                 break;
             case 2 or 3:
                 long sentAt = _checker.Now;
-                Answer<bool> extended = await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                    service.Queues.ExtendAsync(Name, leases, 2 * _lease, key, aborted)
+                Answer<bool> extended = await ChangeAsync(message, retries: false, (service, leases, aborted) =>
+                    service.Queues.ExtendAsync(Name, leases, 2 * _lease, aborted)
                 );
                 if (extended.Outcome == CallOutcome.Done)
                 {
@@ -210,8 +212,8 @@ internal sealed class QueueWorkload : IWorkload
                 if (_random.Next(2) == 0)
                 {
                     // A shorter extension must not take back the time that the checker has recorded.
-                    await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                        service.Queues.ExtendAsync(Name, leases, _lease, key, aborted)
+                    await ChangeAsync(message, retries: false, (service, leases, aborted) =>
+                        service.Queues.ExtendAsync(Name, leases, _lease, aborted)
                     );
                     await PauseAsync((int)_lease.TotalMilliseconds, 2 * (int)_lease.TotalMilliseconds);
                 }
@@ -220,8 +222,8 @@ internal sealed class QueueWorkload : IWorkload
             case 4 or 5:
                 _checker.LettingGo(delivery);
                 var delay = TimeSpan.FromMilliseconds(_random.Next(2) * 100);
-                await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                    service.Queues.NackAsync(Name, leases, delay, key, aborted, "it failed")
+                await ChangeAsync(message, retries: false, (service, leases, aborted) =>
+                    service.Queues.NackAsync(Name, leases, delay, aborted, "it failed")
                 );
                 return;
             default:
@@ -235,8 +237,8 @@ internal sealed class QueueWorkload : IWorkload
     private async Task AcknowledgeAsync(LeasedMessage message, QueueChecker.Delivery delivery)
     {
         _checker.LettingGo(delivery);
-        Answer<bool> response = await ChangeAsync(message, isKeyed: _random.Next(2) == 0, (service, leases, key, aborted) =>
-            service.Queues.AckAsync(Name, leases, key, aborted)
+        Answer<bool> response = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
+            service.Queues.AckAsync(Name, leases, aborted)
         );
         _cluster.Tell("client", $"acknowledgement of {Body(message)}: {response.Status}");
         switch (response)
@@ -253,11 +255,17 @@ internal sealed class QueueWorkload : IWorkload
         }
     }
 
-    private Task<Answer<bool>> ChangeAsync(
+    /// <summary>
+    /// Sends an ack, nack or extend. These have no idempotency record, so a rejected retry does not show whether an earlier attempt was
+    /// applied, and the outcome stays unknown.
+    /// </summary>
+    private async Task<Answer<bool>> ChangeAsync(
         LeasedMessage message,
-        bool isKeyed,
-        Func<Coordination, IReadOnlyList<string>, KeyedRequest?, CancellationToken, Task<IReadOnlyList<string>>> change
-    ) => AskAsync(isKeyed, async (service, key, aborted) => (await change(service, [message.LeaseId], key, aborted)).Count == 0);
+        bool retries,
+        Func<Coordination, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> change
+    ) =>
+        await _commands.AskAsync(retries, async (service, _, aborted) =>
+            new Answer<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended));
 
     /// <summary>Sends a command. With an idempotency key, it is retried at other instances until its outcome is known.</summary>
     private async Task<Answer<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)

@@ -74,7 +74,7 @@ internal sealed class ResultWorkload : IWorkload
             );
             _results.AddRange(some.Select(Body));
             await _client.KnowAsync(
-                (service, aborted) => service.Queues.AckAsync(Results, [.. some.Select(message => message.LeaseId)], null, aborted)
+                (service, aborted) => service.Queues.AckAsync(Results, [.. some.Select(message => message.LeaseId)], aborted)
             );
         }
     }

@@ -137,8 +137,8 @@ internal sealed class MixedQueueWorkload : IWorkload
         if (Uses(Feature.Nacks) && _random.Next(2) == 0)
         {
             TimeSpan delay = Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
-            await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, key, aborted) =>
-                new Answer<int>(Answer<int>.Ok, (await service.Queues.NackAsync(Name, [message.LeaseId], delay, key, aborted)).Count)
+            await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
+                new Answer<int>(Answer<int>.Ok, (await service.Queues.NackAsync(Name, [message.LeaseId], delay, aborted)).Count)
             );
             return;
         }
@@ -201,7 +201,7 @@ internal sealed class MixedQueueWorkload : IWorkload
     {
         if (steps is [QueueStep.Ack ack])
         {
-            return new((await queues.AckAsync(Name, [ack.LeaseId], key, aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended);
+            return new((await queues.AckAsync(Name, [ack.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended);
         }
 
         try
