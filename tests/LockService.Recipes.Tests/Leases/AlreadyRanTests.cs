@@ -3,6 +3,7 @@ using LockService.Recipes.Locks;
 using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Instances;
 using Xunit;
 
@@ -62,11 +63,14 @@ public sealed class AlreadyRanTests
             await TestInstances.GrantedAsync(two.AcquireAsync("job", late, default));
         });
 
-    [Fact]
-    public Task Hold_that_no_instance_has_expired_does_not_skip_the_next_run() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Hold_that_no_instance_has_expired_does_not_skip_the_next_run(bool isExpirySlow) =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination next = site.StartWithoutUpkeep();
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination next = site.StartWithoutUpkeep(network: network);
             next.Get<SharedClock>().Start(() => true);
             await TestInstances.GrantedAsync(next.Locks.AcquireAsync("starts-the-clock", s_job, default));
             await using (Coordination gone = site.Start())
@@ -76,6 +80,12 @@ public sealed class AlreadyRanTests
 
             await site.PassAsync(2 * s_hold);
             Assert.True(Assert.Single((await site.Observer.QueueAsync("job")).Holders).IsDelay);
+            if (isExpirySlow)
+            {
+                network.Latency = TimeSpan.FromMilliseconds(150);
+                await Assert.ThrowsAsync<StoreUnavailableException>(() => next.Locks.AcquireAsync("job", s_job, default));
+                network.Latency = TimeSpan.FromMilliseconds(1);
+            }
 
             await TestInstances.GrantedAsync(next.Locks.AcquireAsync("job", s_job, default));
         });
