@@ -18,7 +18,7 @@ internal delegate Task EndRestoredLeases(long restoredAtZxid, CancellationToken 
 public static class StoreLayout
 {
     /// <summary>Increment this with every change after which the previous version cannot safely work on the same znodes.</summary>
-    internal const int Number = 4;
+    internal const int Number = 5;
 
     private const string Prefix = "layout ";
     private const string Restored = ", restored";

@@ -50,5 +50,5 @@ public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     private static void AssertRefused(string root, string line) =>
-        Assert.EndsWith($"{root}, and this version needs layout 4: use another root, or an empty store.", line, StringComparison.Ordinal);
+        Assert.EndsWith($"{root}, and this version needs layout 5: use another root, or an empty store.", line, StringComparison.Ordinal);
 }

@@ -27,13 +27,13 @@ public sealed class StoreLayoutTests
             Assert.Equal([null, null], await Task.WhenAll(instances.Select(instance => instance.Layout)));
             await Task.WhenAll(instances.Select(instance => instance.Counters.IncrementAsync("c", new IncrementOptions(), default)));
 
-            Assert.Equal("layout 4", await TextAsync(site));
+            Assert.Equal("layout 5", await TextAsync(site));
             Assert.Null(await site.Start().Layout);
         });
 
     [Theory]
     [InlineData("", "layout 1")]
-    [InlineData("layout 5", "layout 5")]
+    [InlineData("layout 6", "layout 6")]
     [InlineData("{}", "data of another program")]
     public Task Instance_rejects_a_store_with_another_layout_and_changes_nothing(string data, string found) =>
         Scenario.RunAsync(async site =>
@@ -46,7 +46,7 @@ public sealed class StoreLayoutTests
 
             Assert.All(refusals, refusal =>
                 Assert.Equal(
-                    $"The store has {found} under {Root}, and this version needs layout 4: use another root, or an empty store.",
+                    $"The store has {found} under {Root}, and this version needs layout 5: use another root, or an empty store.",
                     refusal!.Message
                 )
             );
