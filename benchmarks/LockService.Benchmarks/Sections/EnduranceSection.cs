@@ -128,8 +128,7 @@ internal sealed class EnduranceSection(ServiceProcess service)
         await SendAsync(HttpMethod.Delete, $"queues/{name}");
     }
 
-    private Task<JsonNode?> PostAsync(string path, string json, bool isKeyed = false) =>
-        SendAsync(HttpMethod.Post, path, json, isKeyed);
+    private Task<JsonNode?> PostAsync(string path, string json, bool isKeyed = false) => SendAsync(HttpMethod.Post, path, json, isKeyed);
 
     /// <summary>
     /// Retries after 503 and 504, as a client would, because a lost deletion would look like a leak. Counts every failed attempt, and

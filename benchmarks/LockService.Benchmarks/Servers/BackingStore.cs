@@ -20,7 +20,7 @@ internal sealed class BackingStore(ZooKeeperEnsemble? ensemble) : IAsyncDisposab
             TickTimeMs = 500,
             Config = new Dictionary<string, string> { ["syncLimit"] = "4" },
             JvmArguments = ["-Xms1g", $"-Xmx{heapGiB}g"],
-            SystemProperties = new Dictionary<string, string> 
+            SystemProperties = new Dictionary<string, string>
             {
                 ["zookeeper.forceSync"] = "yes",
                 ["zookeeper.preAllocSize"] = "65536",

@@ -38,7 +38,12 @@ internal static class ElectionEndpoints
             .IgnoringIdempotencyKeys()
             .ServingHolders();
         elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
-        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
+        elections
+            .MapPost("/{name}/resign", ResignAsync)
+            .WithName("resign")
+            .WithCommandProblems()
+            .IgnoringIdempotencyKeys()
+            .ServingHolders();
         elections
             .MapDelete("/{name}", DeposeAsync)
             .WithName("deposeLeader")

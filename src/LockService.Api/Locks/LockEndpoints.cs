@@ -134,9 +134,7 @@ internal static class LockEndpoints
     /// the lease has already ended, also for the retry of a release that was applied.
     /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>
-        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Body.Reopen)
-            ? TypedResults.NoContent()
-            : new LeaseLost();
+        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Body.Reopen) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Verify a lock's holder</summary>
     /// <remarks>

@@ -138,12 +138,7 @@ internal static class MessageEndpoints
         CancellationToken cancellationToken
     )
     {
-        long? redriven = await queues.Messages.RedriveAsync(
-            command.Name,
-            command.Body.MessageIds,
-            command.Key,
-            cancellationToken
-        );
+        long? redriven = await queues.Messages.RedriveAsync(command.Name, command.Body.MessageIds, command.Key, cancellationToken);
         return redriven is { } count ? TypedResults.Ok(new RedriveReply(count)) : new QueueNotFound(command.Name);
     }
 

@@ -260,13 +260,7 @@ internal static class QueueEndpoints
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await queues.NackAsync(
-            command.Name,
-            leases,
-            delay,
-            cancellationToken,
-            command.Body.Reason
-        );
+        IReadOnlyList<string> lost = await queues.NackAsync(command.Name, leases, delay, cancellationToken, command.Body.Reason);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new NackReply(leases.Length - lost.Count, lost));

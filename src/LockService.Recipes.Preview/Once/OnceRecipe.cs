@@ -107,12 +107,8 @@ internal sealed class OnceRecipe(
 
     /// <summary>Renews the loader's lease.</summary>
     /// <inheritdoc cref="LockRecipe.RenewAsync"/>
-    public Task<LockGrant?> RenewAsync(
-        string name,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+    public Task<LockGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
+        leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases the loader's lease without publishing a value. The next waiter becomes the loader.</summary>
     /// <inheritdoc cref="LockRecipe.ReleaseAsync"/>

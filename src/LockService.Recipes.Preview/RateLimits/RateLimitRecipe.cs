@@ -147,14 +147,7 @@ internal sealed class RateLimitRecipe
     )
     {
         await _sharedClock.KnownAsync(cancellationToken);
-        return await _documents.ChangeAsync(
-            name,
-            Apply,
-            endsWrite: false,
-            result => result.IsEffective,
-            key,
-            cancellationToken
-        );
+        return await _documents.ChangeAsync(name, Apply, endsWrite: false, result => result.IsEffective, key, cancellationToken);
 
         Decision<RateLimit?, TakeOutcome> Apply(DocumentNode<RateLimit?> document)
         {

@@ -97,12 +97,7 @@ internal sealed class ElectionRecipe(
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public async Task<Leadership?> RenewAsync(
-        string name,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    )
+    public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
         LockGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
         return grant is null ? null : await WithValueAsync(grant, value: null);
@@ -232,7 +227,12 @@ internal sealed class ElectionRecipe(
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
             lease is null
                 ? null
-                : await renewer.RenewWithQueueChangeAsync(lease, terms.WithRecord(record, lease), document => document with { Value = asked.Value }, deadline)
+                : await renewer.RenewWithQueueChangeAsync(
+                    lease,
+                    terms.WithRecord(record, lease),
+                    document => document with { Value = asked.Value },
+                    deadline
+                )
         );
     }
 

@@ -115,11 +115,7 @@ internal sealed class Lessor(
     }
 
     /// <summary>Handles a reentrant acquire: renews the holder's lease.</summary>
-    internal async Task<AcquireResult> ReacquireAsync(
-        Lease? lease,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    ) =>
+    internal async Task<AcquireResult> ReacquireAsync(Lease? lease, TimeSpan? ttl, CancellationToken cancellationToken) =>
         await RenewAsync(lease, new RenewTerms(ttl), cancellationToken) is { } grant
             ? new AcquireResult.Granted(grant)
             : new AcquireResult.Ended();

@@ -88,12 +88,8 @@ internal sealed class LockRecipe(
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
-    public Task<LockGrant?> RenewAsync(
-        string name,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    ) => leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+    public Task<LockGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
+        leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases a lease. Cannot be cancelled. Releasing twice is safe, and the second call returns false.</summary>
     /// <param name="name">The lock.</param>

@@ -55,11 +55,7 @@ internal sealed class ManyLeases(
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was renewed.</exception>
     /// <exception cref="OutcomeUnknownException">Some of the leases may have been renewed.</exception>
-    public async Task<RenewedLeases> RenewAsync(
-        IReadOnlyList<string> leaseIds,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    )
+    public async Task<RenewedLeases> RenewAsync(IReadOnlyList<string> leaseIds, TimeSpan? ttl, CancellationToken cancellationToken)
     {
         AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
         string[] asked = Distinct(leaseIds);

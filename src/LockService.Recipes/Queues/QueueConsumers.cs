@@ -100,16 +100,23 @@ internal sealed class QueueConsumers(
         // Omit the reason from the delivery history if the store is nearly full. The quotas never reject a nack, so they could not stop
         // this optional text from using up the remaining capacity.
         reason = quotas.IsNearlyFull ? null : reason;
-        return await leases.ChangeAsync(queue.Cache,
+        return await leases.ChangeAsync(
+            queue.Cache,
             leaseIds,
-            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest), isExtension: false, NewDeadline(),
+            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest),
+            isExtension: false,
+            NewDeadline(),
             cancellationToken
         );
     }
 
     /// <inheritdoc cref="QueueRecipe.ExtendAsync" path="/summary"/>
-    internal Task<IReadOnlyList<string>> ExtendAsync(LocalQueue queue, IReadOnlyList<string> leaseIds, TimeSpan? lease, CancellationToken cancellationToken) =>
-        leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, NewDeadline(), cancellationToken);
+    internal Task<IReadOnlyList<string>> ExtendAsync(
+        LocalQueue queue,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? lease,
+        CancellationToken cancellationToken
+    ) => leases.ExtendAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, NewDeadline(), cancellationToken);
 
     private Deadline NewDeadline() => Deadline.After(options.StoreDeadline, clock);
 

@@ -123,11 +123,7 @@ internal sealed class QueueMessages(
         ArgumentOutOfRangeException.ThrowIfEqual(state ?? default, MessageState.Leased);
         LocalQueue queue = queues.GetOrAdd(name);
         MessageState[] states = state is { } only ? [only] : [MessageState.Ready, MessageState.Delayed, MessageState.Dead];
-        return idempotency.RunAsync(
-            key,
-            (record, _) => bulkChanges.PurgeAsync(queue.Cache, states, record, cancellationToken),
-            CountIn
-        );
+        return idempotency.RunAsync(key, (record, _) => bulkChanges.PurgeAsync(queue.Cache, states, record, cancellationToken), CountIn);
     }
 
     /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
@@ -137,12 +133,7 @@ internal sealed class QueueMessages(
     /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
     /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
-    public Task<long?> RedriveAsync(
-        string name,
-        IReadOnlyList<string>? messageIds,
-        KeyedRequest? key,
-        CancellationToken cancellationToken
-    )
+    public Task<long?> RedriveAsync(string name, IReadOnlyList<string>? messageIds, KeyedRequest? key, CancellationToken cancellationToken)
     {
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(

@@ -171,11 +171,8 @@ internal sealed class QueueRecipe(
     /// </returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The change may or may not have been applied.</exception>
-    public Task<IReadOnlyList<string>> AckAsync(
-        string name,
-        IReadOnlyList<string> leaseIds,
-        CancellationToken cancellationToken
-    ) => consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
+    public Task<IReadOnlyList<string>> AckAsync(string name, IReadOnlyList<string> leaseIds, CancellationToken cancellationToken) =>
+        consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
 
     /// <summary>
     /// Returns leased messages to their original queue positions. A message that has reached its maximum deliveries becomes a dead letter.

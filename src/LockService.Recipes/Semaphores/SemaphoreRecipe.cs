@@ -159,12 +159,7 @@ internal sealed class SemaphoreRecipe(
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public async Task<PermitGrant?> RenewAsync(
-        string name,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken cancellationToken
-    ) =>
+    public async Task<PermitGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
         await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken) is { } grant
             ? PermitGrant.Of(grant)
             : null;

@@ -67,8 +67,7 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : W
     }
 
     /// <summary>Describes the record for storing with a waiter, so that the write that ends the wait can create it.</summary>
-    internal DeferredRecord Defer() =>
-        new($"{request.Shard}/{request.Digest}", Convert.ToBase64String(request.Fingerprint), _account);
+    internal DeferredRecord Defer() => new($"{request.Shard}/{request.Digest}", Convert.ToBase64String(request.Fingerprint), _account);
 
     /// <summary>Notes that another request's write has created the record from its <see cref="DeferredRecord"/>.</summary>
     internal void MarkCreated(long zxid) => Complete(new CommitResult(ErrorCode.Ok, -1, zxid));

@@ -235,12 +235,7 @@ internal sealed class StoreQuotas
         }
     }
 
-    private ValueTask ReserveRecordsAsync(
-        Reservation reservation,
-        string? account,
-        long bytes,
-        CancellationToken cancellationToken
-    )
+    private ValueTask ReserveRecordsAsync(Reservation reservation, string? account, long bytes, CancellationToken cancellationToken)
     {
         UsageMeter? own = Limited(account) is { } id ? _accounts.Records(id) : null;
         var quota = new Quota("idempotency record bytes", Limits.RecordBytes, Usage.Records, own, RecordAdvice);

@@ -236,7 +236,8 @@ internal sealed class BaselineScript(Caller caller)
         async Task FailNextMessageAsync()
         {
             Answer delivered = await NowAsync($"POST {Queue}/dequeue", dequeue);
-            await NowAsync($"POST {Queue}/nack",
+            await NowAsync(
+                $"POST {Queue}/nack",
                 new
                 {
                     leaseIds = LeasesOf(delivered),

@@ -42,7 +42,11 @@ public sealed class FullRecordBudgetTests() : InProcessClusterTests(1, "--LockSe
             rejection = await PostAsync("counters/c/increment", "{}");
         } while (rejection.Status == HttpStatusCode.OK);
 
-        Assert.StartsWith("idempotency record bytes", rejection.ExpectProblem(429, "quota-exceeded").Text("what"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "idempotency record bytes",
+            rejection.ExpectProblem(429, "quota-exceeded").Text("what"),
+            StringComparison.Ordinal
+        );
         foreach ((string path, string body) in calls)
         {
             await SucceedAsync(path, body);
@@ -51,7 +55,8 @@ public sealed class FullRecordBudgetTests() : InProcessClusterTests(1, "--LockSe
 
     private static string Ids(string leaseId) => $$"""{"leaseIds":["{{leaseId}}"]}""";
 
-    private Task<Answer> PostAsync(string path, string body) => Caller.PostAsync($"/v1/{path}", body, ("Idempotency-Key", $"{Guid.NewGuid()}"));
+    private Task<Answer> PostAsync(string path, string body) =>
+        Caller.PostAsync($"/v1/{path}", body, ("Idempotency-Key", $"{Guid.NewGuid()}"));
 
     private async Task<Answer> SucceedAsync(string path, string body)
     {

@@ -53,10 +53,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             (1, 1),
             ((await one.Counters.GetAsync("done", default))!.Value, (await one.Counters.GetAsync("late", default))!.Value)
         );
-        Assert.Equal(
-            [messages[0].LeaseId],
-            await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], default)
-        );
+        Assert.Equal([messages[0].LeaseId], await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], default));
         Assert.Equal(1, (await one.Queues.GetAsync("results", default))!.Ready);
         Assert.Empty((await one.Locks.GetAsync("l", default)).Holders);
 

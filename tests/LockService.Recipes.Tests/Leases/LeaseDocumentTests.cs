@@ -48,8 +48,8 @@ public sealed class LeaseDocumentTests
     [Fact]
     public void Retry_with_the_same_key_occupies_one_queue_position()
     {
-        Waiter first = Newcomer("first", 0) with { Key = new("1/k", "", 600) };
-        Waiter again = Newcomer("again", 0) with { Key = new("1/k", "", 600) };
+        Waiter first = Newcomer("first", 0) with { Key = new("1/k", "") };
+        Waiter again = Newcomer("again", 0) with { Key = new("1/k", "") };
         LeaseDocument document = Held("old").Enter(first).Enter(Newcomer("other", 0));
 
         Assert.Equal(["again", "other"], document.Pause("first", true).Enter(again).Waiters.Select(waiter => waiter.Node));

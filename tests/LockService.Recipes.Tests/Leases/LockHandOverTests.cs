@@ -215,7 +215,9 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         var records = new List<IdempotencyRecord>();
 
         Assert.Null(
-            await instance.Get<Renewer>().RenewAsync(lease, new RenewTerms(null), Used(), instance.Pipelines.NewDeadline(), default)
+            await instance
+                .Get<Renewer>()
+                .RenewAsync(lease, new RenewTerms(null).WithRecord(Used(), lease), instance.Pipelines.NewDeadline(), default)
         );
         await instance.Get<LeaseTerminator>().EndAsync(lease, new LeaseEnd(lease.Node), instance.Pipelines.NewDeadline(), Used());
         Assert.Single(await _instances.ContendersAsync("report"));

@@ -40,7 +40,7 @@ public sealed class PendingGrantTests
             var permit = new PermitOptions { Owner = "racer", Limit = 1 };
             var first = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", permit, default));
 
-            PermitResult[] results = await RaceAsync(semaphores.ReleaseAsync("s", first.Grant.LeaseId, null), () =>
+            PermitResult[] results = await RaceAsync(semaphores.ReleaseAsync("s", first.Grant.LeaseId), () =>
                 semaphores.AcquireAsync("s", permit, default)
             );
 
@@ -55,7 +55,7 @@ public sealed class PendingGrantTests
             ElectionRecipe elections = site.Start().Elections;
             Leadership first = await TestElections.ElectedAsync(elections.CampaignAsync("e", TestElections.Candidate("first"), default));
 
-            CampaignResult[] results = await RaceAsync(elections.ResignAsync("e", first.LeaseId, null), () =>
+            CampaignResult[] results = await RaceAsync(elections.ResignAsync("e", first.LeaseId), () =>
                 elections.CampaignAsync("e", TestElections.Candidate("racer"), default)
             );
 

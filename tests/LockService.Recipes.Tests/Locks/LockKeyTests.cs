@@ -243,11 +243,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
         Assert.Equal(first! with { ExpiresAt = default }, again! with { ExpiresAt = default });
 
-        bool[] released =
-        [
-            await one.Locks.ReleaseAsync("l", grant.LeaseId),
-            await two.Locks.ReleaseAsync("l", grant.LeaseId),
-        ];
+        bool[] released = [await one.Locks.ReleaseAsync("l", grant.LeaseId), await two.Locks.ReleaseAsync("l", grant.LeaseId)];
 
         Assert.Equal([true, false], released);
         Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never));

@@ -150,19 +150,11 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             {
                 await using TestInstance instance = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: sequenceZnodeVersions);
                 await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-                await instance.Counters.IncrementAsync(
-                    "other",
-                    new IncrementOptions(),
-                    default
-                );
+                await instance.Counters.IncrementAsync("other", new IncrementOptions(), default);
                 string[] leases = [await LockAsync(elsewhere, "a"), await LockAsync(elsewhere, "b")];
 
                 Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-                Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(
-                    leases,
-                    TimeSpan.FromMinutes(5),
-                    default
-                );
+                Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(leases, TimeSpan.FromMinutes(5), default);
                 await lose(null);
                 Assert.Equal(
                     leases,

@@ -141,9 +141,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
             int some = Math.Min(100, count - done);
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, some)]), s_never);
             IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.Zero, s_lease, s_never);
-            Assert.Empty(
-                await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, s_never)
-            );
+            Assert.Empty(await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, s_never));
             for (int acknowledged = 0; acknowledged < some; acknowledged += messages.Count)
             {
                 // Wait, because some of the messages may not be ready again yet.

@@ -33,8 +33,7 @@ public sealed class QueueRetryTests
             Assert.Single(await a.DequeueAsync("q", 1, s_second, s_hour, default));
             Assert.Equal(leases, await ExtendAsync(b));
 
-            Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) =>
-                queues.ExtendAsync("q", leases, 3 * s_second, default);
+            Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) => queues.ExtendAsync("q", leases, 3 * s_second, default);
         });
 
     [Fact]

@@ -67,7 +67,10 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     {
         LockOperation wanted = Later(instance, LockCall.Release, grant);
         string key = string.Create(CultureInfo.InvariantCulture, $"release-{grant.Owner}");
-        return Record(wanted, (await caller.SettleAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }, key, giveUp)).LeaseEndReply);
+        return Record(
+            wanted,
+            (await caller.SettleAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }, key, giveUp)).LeaseEndReply
+        );
     }
 
     /// <summary>Reads a lock's holders and waiters, and records them as a <see cref="QueueSighting"/>.</summary>

@@ -39,12 +39,8 @@ internal sealed class Renewer(
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
 
     /// <returns>Null if the lease has ended or reached its maximum hold time, or if an extra operation failed.</returns>
-    internal Task<LockGrant?> RenewAsync(
-        Lease lease,
-        RenewTerms terms,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    ) => RunAsync(NewRenewal(lease, terms), deadline, cancellationToken);
+    internal Task<LockGrant?> RenewAsync(Lease lease, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
+        RunAsync(NewRenewal(lease, terms), deadline, cancellationToken);
 
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
@@ -202,13 +198,8 @@ internal sealed class Renewer(
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     /// <summary>The write of one lease's znode, as a participant of a transaction.</summary>
-    private sealed class Renewal(
-        Renewer renewer,
-        LeaseReader leaseReader,
-        LeaseObserver observer,
-        Lease lease,
-        RenewTerms terms
-    ) : TransactionParticipant(lease.Resource.Path)
+    private sealed class Renewal(Renewer renewer, LeaseReader leaseReader, LeaseObserver observer, Lease lease, RenewTerms terms)
+        : TransactionParticipant(lease.Resource.Path)
     {
         internal Lease Lease => lease;
 

@@ -45,7 +45,9 @@ internal sealed class Acquirer(
             // A client does not retry after "already ran", so that result would make it skip the job for a whole period.
             return hasChanged
                 ? await AcquireAsync(request, cancellationToken)
-                : throw new StoreUnavailableException("The minimum hold time of the previous run has elapsed, but could not be ended in time.");
+                : throw new StoreUnavailableException(
+                    "The minimum hold time of the previous run has elapsed, but could not be ended in time."
+                );
         }
 
         return hasChanged ? await NewAcquisition(request).RunAsync(cancellationToken) : result;

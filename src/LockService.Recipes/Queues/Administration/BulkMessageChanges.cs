@@ -27,8 +27,7 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         IReadOnlyList<string>? messageIds,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
-    ) =>
-        ChangeAsync(queue, [MessageState.Dead], messageIds, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
+    ) => ChangeAsync(queue, [MessageState.Dead], messageIds, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
 
     /// <summary>Deletes the messages that are in one of the given states when their segment is read.</summary>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>

@@ -90,7 +90,12 @@ internal sealed class DeliveryWriter(
     }
 
     /// <summary>Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted.</summary>
-    internal QueuePlan<T> Plan<T>(T result, QueueTree tree, IReadOnlyList<DeliveryTransition> transitions, Action<AtomicWrite>? addRecord = null) =>
+    internal QueuePlan<T> Plan<T>(
+        T result,
+        QueueTree tree,
+        IReadOnlyList<DeliveryTransition> transitions,
+        Action<AtomicWrite>? addRecord = null
+    ) =>
         new(
             result,
             write =>

@@ -37,12 +37,7 @@ internal abstract record Prize(string Name, bool Shared)
     internal abstract Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted);
 
     /// <returns>Null if the lease has ended.</returns>
-    internal abstract Task<Lease?> RenewAsync(
-        Coordination service,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken aborted
-    );
+    internal abstract Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted);
 
     /// <returns>False if the lease had already ended.</returns>
     internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId);
@@ -69,12 +64,7 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
     /// <summary>Whether the holder renews by sending an acquire with its lease id.</summary>
     internal bool IsReacquired { get; init; }
 
-    internal override async Task<Lease?> RenewAsync(
-        Coordination service,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken aborted
-    )
+    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted)
     {
         if (!IsReacquired || ttl is null)
         {
@@ -114,15 +104,10 @@ internal sealed record Lead(string Name) : Prize(Name, false)
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(
-        Coordination service,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken aborted
-    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, aborted) is { } lead ? Of(lead) : null;
+    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted) =>
+        await service.Elections.RenewAsync(Name, leaseId, ttl, aborted) is { } lead ? Of(lead) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
-        service.Elections.ResignAsync(Name, leaseId);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Elections.ResignAsync(Name, leaseId);
 
     private static Lease Of(Leadership lead) => new(lead.LeaseId, lead.Term, lead.Ttl, lead.Waited);
 }
@@ -149,15 +134,10 @@ internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(
-        Coordination service,
-        string leaseId,
-        TimeSpan? ttl,
-        CancellationToken aborted
-    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
+    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted) =>
+        await service.Semaphores.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
-        service.Semaphores.ReleaseAsync(Name, leaseId);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Semaphores.ReleaseAsync(Name, leaseId);
 
     private static Lease Of(PermitGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }

@@ -237,11 +237,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         cluster.Caller.AskAsync(
             instance,
             async (service, _) =>
-                new Answer<Lease>(
-                    await held.Prize.ReleaseAsync(service, held.LeaseId)
-                        ? Answer<Lease>.Ok
-                        : Answer<Lease>.Ended
-                ),
+                new Answer<Lease>(await held.Prize.ReleaseAsync(service, held.LeaseId) ? Answer<Lease>.Ok : Answer<Lease>.Ended),
             repeats: repeats
         );
 

@@ -133,9 +133,7 @@ internal sealed class OnceWorkload : IWorkload
                 TimeSpan sent = _client.Now;
                 Answer<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
                     new Answer<bool>(
-                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, aborted) is null
-                            ? Answer<bool>.Ended
-                            : Answer<bool>.Ok
+                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, aborted) is null ? Answer<bool>.Ended : Answer<bool>.Ok
                     )
                 );
                 turn = renewed.Outcome == CallOutcome.Done ? turn with { Until = sent + Certain(grant.Ttl) } : turn;

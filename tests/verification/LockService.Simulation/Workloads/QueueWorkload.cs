@@ -265,7 +265,8 @@ internal sealed class QueueWorkload : IWorkload
         Func<Coordination, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> change
     ) =>
         await _commands.AskAsync(retries, async (service, _, aborted) =>
-            new Answer<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended));
+            new Answer<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended)
+        );
 
     /// <summary>Sends a command. With an idempotency key, it is retried at other instances until its outcome is known.</summary>
     private async Task<Answer<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
