@@ -10,8 +10,7 @@ internal sealed class OutageHistory
 {
     /// <summary>
     /// Load balancers and clients that back off need time to notice the end of an outage. So every lease then has this many times the
-    /// outage's length left, up to <see cref="s_maxTimeToRenew"/>. With a fixed time, a connection that breaks for a moment every few
-    /// seconds would keep a dead holder's lease forever.
+    /// outage's length left, up to <see cref="s_maxTimeToRenew"/>.
     /// </summary>
     private const int TimeToRenewFactor = 5;
 
@@ -69,7 +68,11 @@ internal sealed class OutageHistory
     internal long Extend(long end, TimeSpan earlier, TimeSpan ttl)
     {
         Snapshot state = _state;
-        long extended = Math.Max(end + Ticks(state.Total - earlier), state.RenewUntil);
+        long extended = end + Ticks(state.Total - earlier);
+
+        // A countdown gets the time to renew only once in total. Otherwise a connection that breaks again before that time is over would
+        // keep a dead holder's lease forever.
+        extended = Math.Clamp(state.RenewUntil, extended, extended + Ticks(s_maxTimeToRenew));
         return Math.Max(end, Math.Min(extended, state.LastEndedAt + Ticks(ttl)));
     }
 

@@ -16,8 +16,10 @@ public sealed class OutageTests
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly AcquireOptions s_lease = new() { Owner = "holder", Ttl = 5 * s_second };
 
-    [Fact]
-    public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever() =>
+    [Theory]
+    [InlineData(40, 28)]
+    [InlineData(15, 40)]
+    public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever(int tenthsApart, int maxSeconds) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -25,9 +27,9 @@ public sealed class OutageTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
             TimeSpan granted = site.Now;
 
-            for (int i = 0; i < 300 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; i < 600 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
             {
-                if (i % 40 == 0)
+                if (i % tenthsApart == 0)
                 {
                     network.Refuse(0.3 * s_second);
                     network.Cut();
@@ -36,7 +38,7 @@ public sealed class OutageTests
                 await site.PassAsync(0.1 * s_second);
             }
 
-            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), 28);
+            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), maxSeconds);
         });
 
     [Fact]
