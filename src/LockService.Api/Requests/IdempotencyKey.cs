@@ -146,6 +146,13 @@ internal sealed record TakesIdempotencyKey;
 /// <summary>Declares support for idempotency keys on an endpoint.</summary>
 internal static class IdempotencyKeyExtensions
 {
+    private static readonly ParameterMetadata s_parameter = new(
+        ParameterLocation.Header,
+        IdempotencyKey.Header,
+        "A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
+        new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
+    );
+
     /// <summary>Accepts the idempotency key on the endpoint, and documents it and its errors.</summary>
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="inProgress">
@@ -155,12 +162,7 @@ internal static class IdempotencyKeyExtensions
         endpoint
             .WithMetadata(
                 new TakesIdempotencyKey(),
-                new ParameterMetadata(
-                    ParameterLocation.Header,
-                    IdempotencyKey.Header,
-                    "A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.",
-                    new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
-                ),
+                s_parameter,
                 new HeaderMetadata(
                     IdempotencyKey.ReplayedHeader,
                     "Present and `true` if the response is replayed from an earlier request with the same key."
@@ -175,11 +177,6 @@ internal static class IdempotencyKeyExtensions
     internal static RouteHandlerBuilder IgnoringIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
         endpoint.WithMetadata(
             new TakesIdempotencyKey(),
-            new ParameterMetadata(
-                ParameterLocation.Header,
-                IdempotencyKey.Header,
-                "Accepted and ignored: this operation is safe to repeat without a key. If the first attempt ended the lease, its retry reports the lease as lost.",
-                new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
-            )
+            s_parameter
         );
 }
