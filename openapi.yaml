@@ -1,7 +1,7 @@
 openapi: '3.1.1'
 info:
   title: LockService
-  description: "Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.\n\n**Try it.** In Swagger UI, open each operation and press **Execute**. The example requests work as they are.\n\n1. **Locks: acquire** grants the lock `report` for ten minutes, and returns a `leaseId` and a `fencingToken`. A second acquire gets `409`.\n2. **Locks: renew** restarts the lease's TTL, and **release** frees the lock.\n3. **Counters: increment** adds to a counter and returns the new value.\n4. **Queues: enqueue** adds a message, **dequeue** leases it to you, and **ack** deletes it.\n\n`YOUR_LEASE_ID` in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.\n\n**Conventions.** Durations are integers in milliseconds, and timestamps are RFC 3339 in UTC. Unknown fields in a request body are rejected, and `null` means the same as an omitted field. Every error is an RFC 9457 problem with a stable `code`. After a 4xx or 503, the request was not applied. After a 504 the outcome is unknown: retry with the same `Idempotency-Key`. `X-Request-Id` is echoed, and `traceparent` is propagated.\n\n**Heartbeats.** With the header `Prefer: heartbeat`, a request that has waited for 3 s gets `202` and blank lines every 2 s, so that its client can detect a frozen instance. One line of JSON with the real `status` and `headers` follows, and then the real body."
+  description: "Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.\nIn Swagger UI, open a call and press **Execute**: the examples work as they are.\n\n<details><summary>Retries and conventions</summary>\n\n- **Retries.** Give each call its own random `Idempotency-Key`, and set a client timeout of about 10 s. After a timeout, a broken connection or a 5xx, send the same request with the same key again, for up to two minutes. It is applied once, and a request that waits for a lock keeps its queue position.\n- **Errors** are RFC 9457 problems with a stable `code`. After the service's 4xx or 503, that attempt was not applied. After a 504 or a proxy's error, the outcome is unknown until you retry.\n- **Durations** are integers in milliseconds, and timestamps are RFC 3339 in UTC.\n- **Unknown fields** in a request body are rejected, and `null` means the same as an omitted field.\n- **`YOUR_LEASE_ID`** in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.\n- **Tracing.** `X-Request-Id` is echoed, and `traceparent` is propagated.\n\n</details>"
   contact:
     name: The LockService authors
   license:
@@ -16,36 +16,15 @@ paths:
       tags:
         - Locks
       summary: Acquire a lock
-      description: 'Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease.'
+      description: 'Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease. An `Idempotency-Key` must be random for each call: clients that send the same key and body get the same lease. For a long wait, use a client timeout of about 10 s and retry with the key, which keeps your queue position.'
       operationId: acquireLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to acquire a lock. All fields are optional.
               $ref: '#/components/schemas/AcquireRequest'
             example:
               ttlMs: 600000
@@ -59,13 +38,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
@@ -84,7 +60,7 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/lock-held-or-idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
@@ -109,33 +85,12 @@ paths:
       description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease. If the lease has a `maxHoldMs`, renewals do not extend it beyond that time. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -144,15 +99,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
@@ -171,15 +120,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -193,36 +140,15 @@ paths:
       tags:
         - Locks
       summary: Release a lock
-      description: 'Ends the lease. The next waiter gets the lock immediately, or once the lease''s `minHoldMs` has elapsed. Fails with `lease-lost` if the lease has already ended.'
+      description: 'Ends the lease. The next waiter gets the lock immediately, or once the lease''s `minHoldMs` has elapsed. If the lease has a `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.'
       operationId: releaseLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to release a lock.
               $ref: '#/components/schemas/ReleaseLockRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -230,11 +156,6 @@ paths:
       responses:
         '204':
           description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -242,15 +163,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -267,33 +186,12 @@ paths:
       description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged.'
       operationId: incrementCounter
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: invoices
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-counters'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to increment a counter. All fields are optional.
               $ref: '#/components/schemas/IncrementRequest'
             example:
               by: 1
@@ -305,13 +203,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The result of an increment.
                 $ref: '#/components/schemas/IncrementReply'
               example:
                 name: invoices
@@ -347,33 +242,12 @@ paths:
       description: 'Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`.'
       operationId: enqueueMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: 'A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field).'
               $ref: '#/components/schemas/EnqueueRequest'
             example:
               body:
@@ -385,13 +259,10 @@ paths:
           description: Created
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The ids of the enqueued messages.
                 $ref: '#/components/schemas/EnqueueReply'
               example:
                 messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
@@ -425,33 +296,12 @@ paths:
       description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered again. The response has fewer than `max` messages if their bodies exceed 4 MiB.'
       operationId: dequeueMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to receive messages from a queue. All fields are optional.
               $ref: '#/components/schemas/DequeueRequest'
             example:
               max: 1
@@ -463,13 +313,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The messages leased by a dequeue request.
                 $ref: '#/components/schemas/DequeueReply'
               example:
                 messages:
@@ -508,36 +355,15 @@ paths:
       tags:
         - Queues
       summary: Acknowledge messages
-      description: 'Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field.'
+      description: 'Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field. The retry of an acknowledgement that was applied also reports its leases as lost.'
       operationId: ackMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to acknowledge messages that were processed successfully.
               $ref: '#/components/schemas/AckRequest'
             example:
               leaseIds:
@@ -546,15 +372,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The result of acknowledging messages.
                 $ref: '#/components/schemas/AckReply'
               example:
                 acked: 1
@@ -566,15 +386,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -591,52 +409,17 @@ paths:
       description: 'Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.'
       operationId: listLocks
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'A page of locks that are held, or in their lock delay or minimum hold.'
                 $ref: '#/components/schemas/LockListReply'
               example:
                 items:
@@ -673,21 +456,11 @@ paths:
       description: 'Checks whether a fencing token or lease id belongs to a current holder of the lock. Use it for resources that cannot track the highest token themselves. The read is linearizable, but the lease can end right after the check. Shared holders that were granted the lock together have the same token, which is valid while any of them holds the lock; verify the lease id to tell them apart.'
       operationId: verifyLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
+        - $ref: '#/components/parameters/name-in-locks'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to check whether a lease still holds a lock. Send exactly one of `fencingToken` and `leaseId`.
               $ref: '#/components/schemas/VerifyRequest'
             example:
               fencingToken: 4294967338
@@ -698,7 +471,6 @@ paths:
           content:
             application/json:
               schema:
-                description: The result of a verify request.
                 $ref: '#/components/schemas/VerifyReply'
               example:
                 valid: true
@@ -728,32 +500,14 @@ paths:
       description: 'The read is linearizable. Locks do not need to be created, so an unknown name returns `held: false` rather than 404.'
       operationId: getLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: The holders and waiters of a lock. A lock that was never used is reported as free.
                 $ref: '#/components/schemas/LockReply'
               example:
                 name: report
@@ -794,44 +548,15 @@ paths:
       description: 'Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.'
       operationId: forceReleaseLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/Idempotency-Key'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -858,21 +583,8 @@ paths:
       description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.'
       operationId: listenToLock
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: report
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/name-in-locks'
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -903,22 +615,13 @@ paths:
       description: 'Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field.'
       operationId: getWaits
       parameters:
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'The wait-for graph of the locks, and the deadlocks in it.'
                 $ref: '#/components/schemas/WaitsReply'
               example:
                 items:
@@ -958,23 +661,11 @@ paths:
       description: 'Renews up to 1,000 leases of any kind except message leases, so that a process needs only one heartbeat. Each TTL restarts from when you sent this request; send `ttlMs` to change it. Leases that have ended are listed in `lost`, and the status is still 200. The request is not atomic: 503 means that no lease was renewed, and 504 that some may have been. It is safe to retry.'
       operationId: renewLeases
       parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew several leases.
               $ref: '#/components/schemas/RenewLeasesRequest'
             example:
               leaseIds:
@@ -984,15 +675,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The result of renewing several leases.
                 $ref: '#/components/schemas/RenewLeasesReply'
               example:
                 renewed:
@@ -1008,13 +693,11 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -1031,23 +714,11 @@ paths:
       description: 'Releases up to 1,000 leases of any kind except message leases. Leases that had already ended are listed in `lost`. The request is not atomic: 503 means that no lease was released, and 504 that some may have been. It is safe to retry; leases that the first attempt released are then listed in `lost`.'
       operationId: releaseLeases
       parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to release several leases.
               $ref: '#/components/schemas/ReleaseLeasesRequest'
             example:
               leaseIds:
@@ -1056,15 +727,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The result of releasing several leases.
                 $ref: '#/components/schemas/ReleaseLeasesReply'
               example:
                 released: 1
@@ -1077,13 +742,11 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -1100,11 +763,7 @@ paths:
       description: 'Streams a `revoked` server-sent event with the fencing token of each lease that is force-released, or whose group member is removed or replaced, for all clients. One stream covers all the leases of a process: if an event has one of your tokens, renew that lease to check whether you lost it. A `resync` event is sent first, and again whenever events may have been missed; renew all your leases when you receive it.'
       operationId: listenToRevokedLeases
       parameters:
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -1133,37 +792,18 @@ paths:
       description: 'The read is linearizable, but `remainingMs` is approximate; renew the lease to be sure how long it lasts. The lease id is a secret, and a proxy that logs paths will log it. Leases on queue messages cannot be looked up here; use `extend` to check them.'
       operationId: getLease
       parameters:
-        - name: leaseId
-          in: path
-          description: The lease id that was returned when the lease was granted.
-          required: true
-          schema:
-            maxLength: 512
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-          example: YOUR_LEASE_ID
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/leaseId'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: The state of an active lease.
                 $ref: '#/components/schemas/LeaseStateReply'
               example:
                 kind: lock
-                names:
-                  - report
+                name: report
                 owner: billing-7
                 mode: exclusive
                 fencingToken: 4294967338
@@ -1196,16 +836,7 @@ paths:
       description: 'Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.'
       operationId: listenToLease
       parameters:
-        - name: leaseId
-          in: path
-          description: The lease id that was returned when the lease was granted.
-          required: true
-          schema:
-            maxLength: 512
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-          example: YOUR_LEASE_ID
+        - $ref: '#/components/parameters/leaseId'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -1230,239 +861,6 @@ paths:
           $ref: '#/components/responses/internal-error'
         '503':
           $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-  /v1/multilocks/acquire:
-    post:
-      tags:
-        - Locks
-      summary: Acquire several locks atomically
-      description: 'Grants one lease on all of the locks, or on none. If any lock is held, the request joins every lock''s queue and waits for up to `waitMs`; disconnecting cancels the wait. Multi-lock requests cannot deadlock with each other, in whatever order they list the locks. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, and one renewal covers all the locks. They are ordinary locks, which other clients can read and wait for at `/v1/locks/{name}`.'
-      operationId: acquireLocks
-      parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: 'A request to acquire several locks atomically: either all are granted or none.'
-              $ref: '#/components/schemas/MultiAcquireRequest'
-            example:
-              locks:
-                - name: rates
-                  mode: shared
-                - name: accounts:17
-                  mode: exclusive
-              ttlMs: 600000
-              waitMs: 0
-              owner: billing-7
-              metadata:
-                job: '42'
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: A granted or renewed lease on several locks.
-                $ref: '#/components/schemas/MultiLeaseReply'
-              example:
-                locks:
-                  - name: accounts:17
-                    mode: exclusive
-                    fencingToken: 4294967338
-                  - name: rates
-                    mode: shared
-                    fencingToken: 4294967338
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
-                fencingToken: 4294967338
-                owner: billing-7
-                ttlMs: 600000
-                waitedMs: 0
-                acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:25:00.000Z'
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/lock-held-or-idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-  /v1/multilocks/renew:
-    post:
-      tags:
-        - Locks
-      summary: Renew a multi-lock
-      description: 'Restarts the TTL of the lease on all of its locks, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease.'
-      operationId: renewLocks
-      parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: A request to renew a lease.
-              $ref: '#/components/schemas/RenewRequest'
-            example:
-              leaseId: YOUR_LEASE_ID
-              ttlMs: 600000
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: A granted or renewed lease on several locks.
-                $ref: '#/components/schemas/MultiLeaseReply'
-              example:
-                locks:
-                  - name: accounts:17
-                    mode: exclusive
-                    fencingToken: 4294967338
-                  - name: rates
-                    mode: shared
-                    fencingToken: 4294967338
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
-                fencingToken: 4294967338
-                owner: billing-7
-                ttlMs: 600000
-                waitedMs: 0
-                acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:25:00.000Z'
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-  /v1/multilocks/release:
-    post:
-      tags:
-        - Locks
-      summary: Release a multi-lock
-      description: Releases all of the lease's locks atomically. The next waiters get them immediately.
-      operationId: releaseLocks
-      parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: A request to release a lease.
-              $ref: '#/components/schemas/ReleaseRequest'
-            example:
-              leaseId: YOUR_LEASE_ID
-        required: true
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
   /v1/counters:
     get:
       tags:
@@ -1471,52 +869,17 @@ paths:
       description: 'Returns up to `limit` counters whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request.'
       operationId: listCounters
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of counters.
                 $ref: '#/components/schemas/CounterListReply'
               example:
                 items:
@@ -1545,16 +908,7 @@ paths:
       description: 'The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304.'
       operationId: getCounter
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: invoices
+        - $ref: '#/components/parameters/name-in-counters'
         - name: atLeast
           in: query
           description: Wait until the value is at least this number.
@@ -1576,32 +930,17 @@ paths:
             type: integer
             format: int64
             default: 0
-        - name: If-None-Match
-          in: header
-          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
-          schema:
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/If-None-Match-to-read'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
           content:
             application/json:
               schema:
-                description: The state of a counter.
                 $ref: '#/components/schemas/CounterReply'
               example:
                 name: invoices
@@ -1633,53 +972,15 @@ paths:
       description: 'Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter''s `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.'
       operationId: setCounter
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: invoices
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-counters'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to set a counter's value.
               $ref: '#/components/schemas/SetCounterRequest'
             example:
               value: 42
@@ -1689,17 +990,12 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The state of a counter.
                 $ref: '#/components/schemas/CounterReply'
               example:
                 name: invoices
@@ -1737,56 +1033,17 @@ paths:
       description: 'Send `If-Match` to delete the counter only if it has not changed. The next increment creates the counter again, with a higher version than before.'
       operationId: removeCounter
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: invoices
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-counters'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1817,52 +1074,17 @@ paths:
       description: 'Returns up to `limit` queues whose names start with `prefix`, sorted by name, with their message counts and settings. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request. A queue that is created or deleted during the request may be missing.'
       operationId: listQueues
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of queues.
                 $ref: '#/components/schemas/QueueListReply'
               example:
                 items:
@@ -1902,42 +1124,18 @@ paths:
       description: 'The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the message counts have changed.'
       operationId: getQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: If-None-Match
-          in: header
-          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
-          schema:
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/If-None-Match-to-read'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
           content:
             application/json:
               schema:
-                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: emails
@@ -1980,53 +1178,15 @@ paths:
       description: 'Replaces the queue''s settings, and creates the queue if it does not exist. Omitted fields are reset to their defaults. The settings also apply to messages that are already in the queue. Send the queue''s `ETag` in `If-Match` to make the update conditional. `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.'
       operationId: setQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: The settings of a queue. Omitted fields are reset to their defaults.
               $ref: '#/components/schemas/SetQueueRequest'
             example:
               maxLength: 100000
@@ -2037,17 +1197,12 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: emails
@@ -2096,56 +1251,17 @@ paths:
       description: 'Deletes the queue with all its messages, dead letters and settings. Leases on its messages end immediately. The next enqueue creates the queue again. Send `If-Match` to delete the queue only if its settings have not changed.'
       operationId: removeQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2176,33 +1292,12 @@ paths:
       description: 'Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue''s backoff. Messages that have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in the same way as for ack.'
       operationId: nackMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to return messages that could not be processed (a negative acknowledgement).
               $ref: '#/components/schemas/NackRequest'
             example:
               leaseIds:
@@ -2213,15 +1308,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The result of returning messages to the queue.
                 $ref: '#/components/schemas/NackReply'
               example:
                 nacked: 1
@@ -2233,15 +1322,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -2258,33 +1345,12 @@ paths:
       description: 'Restarts each lease (the visibility timeout) for `leaseMs`, counted from when you sent this request. Ended leases are reported in the same way as for ack.'
       operationId: extendMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to extend the leases (visibility timeouts) of messages.
               $ref: '#/components/schemas/ExtendRequest'
             example:
               leaseIds:
@@ -2294,15 +1360,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The result of extending message leases.
                 $ref: '#/components/schemas/ExtendReply'
               example:
                 extended: 1
@@ -2314,15 +1374,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -2339,48 +1397,18 @@ paths:
       description: 'Once this request returns, no instance delivers messages from the queue until it is resumed. Producers can still enqueue, and consumers can still acknowledge the messages that they hold.'
       operationId: pauseQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: emails
@@ -2426,48 +1454,18 @@ paths:
       description: Resumes delivery from a paused queue. Waiting consumers receive messages immediately.
       operationId: resumeQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: emails
@@ -2513,21 +1511,8 @@ paths:
       description: 'Streams a `dead-lettered` server-sent event with the id of each message that becomes a dead letter, until you disconnect. A `resync` event with the queue''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToQueue
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -2558,16 +1543,7 @@ paths:
       description: 'Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A page ends early once its bodies exceed 4 MiB. Lease ids are never included.'
       operationId: listMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
+        - $ref: '#/components/parameters/name-in-queues'
         - name: state
           in: query
           description: The state of the messages to list.
@@ -2579,37 +1555,20 @@ paths:
               - dead
             type: string
             default: ready
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
+        - $ref: '#/components/parameters/limit'
         - name: after
           in: query
           description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             pattern: '^([0-9a-f]{16}-[0-9a-f]{8}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?)?$'
             type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'A page of a queue''s messages, in delivery order.'
                 $ref: '#/components/schemas/QueueMessagesReply'
               example:
                 items:
@@ -2650,40 +1609,15 @@ paths:
       description: 'Returns a message in any state, including a dead letter, with its recent deliveries and their nack reasons. The response reflects every change that was acknowledged before the request.'
       operationId: getMessage
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: messageId
-          in: path
-          description: The message's id.
-          required: true
-          schema:
-            minLength: 1
-            type: string
-          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/messageId'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'A message in a queue, with its state and delivery history.'
                 $ref: '#/components/schemas/QueueMessageReply'
               example:
                 messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
@@ -2721,49 +1655,14 @@ paths:
       description: '`delayMs` reschedules the message; on a dead letter it also requeues the message and resets its delivery count. `priority` moves the message to another priority. Returns the updated message, or 204 if a consumer has already processed it since the change. Fails with `message-leased` while a consumer holds the message.'
       operationId: changeMessage
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: messageId
-          in: path
-          description: The message's id.
-          required: true
-          schema:
-            minLength: 1
-            type: string
-          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/messageId'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to change a message's delay or priority. At least one field is required.
               $ref: '#/components/schemas/ChangeMessageRequest'
             example:
               delayMs: 0
@@ -2773,13 +1672,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: 'A message in a queue, with its state and delivery history.'
                 $ref: '#/components/schemas/QueueMessageReply'
               example:
                 messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
@@ -2798,9 +1694,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2832,58 +1726,17 @@ paths:
       description: Deletes a message in any state. Deleting a leased message requires `force=true`; the consumer's ack then reports the lease as lost.
       operationId: removeMessage
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: messageId
-          in: path
-          description: The message's id.
-          required: true
-          schema:
-            minLength: 1
-            type: string
-          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
-        - name: force
-          in: query
-          description: Delete even if there are active leases.
-          schema:
-            type: boolean
-            default: false
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/messageId'
+        - $ref: '#/components/parameters/force'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2909,59 +1762,26 @@ paths:
       tags:
         - Queues
       summary: Redrive dead letters
-      description: 'Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset.'
+      description: 'Requeues all dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset. After a `504`, some may have been requeued, and a retry requeues the rest.'
       operationId: redriveMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to requeue dead letters. All fields are optional.
               $ref: '#/components/schemas/RedriveRequest'
-            example:
-              max: 1000
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The result of a redrive.
                 $ref: '#/components/schemas/RedriveReply'
               example:
                 redriven: 3
@@ -2997,41 +1817,13 @@ paths:
       description: 'Deletes all messages in the given state. The purge is not atomic: each message''s state is checked when the purge reaches it. Leased messages, the queue and its settings are kept.'
       operationId: purgeMessages
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: emails
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-queues'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to delete all messages in a given state.
               $ref: '#/components/schemas/PurgeRequest'
             example:
               state: dead
@@ -3041,13 +1833,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The result of a purge.
                 $ref: '#/components/schemas/PurgeReply'
               example:
                 purged: 3
@@ -3080,56 +1869,18 @@ paths:
       tags:
         - Semaphores
       summary: Create or configure a semaphore
-      description: 'Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The semaphore exists until you delete it.'
+      description: 'Sets the number of permits. The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. The semaphore exists until you delete it.'
       operationId: setSemaphore
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources.
               $ref: '#/components/schemas/SetSemaphoreRequest'
             example:
               limit: 5
@@ -3139,17 +1890,12 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: 'The limit, holders and waiters of a semaphore.'
                 $ref: '#/components/schemas/SemaphoreReply'
               example:
                 name: licences
@@ -3197,45 +1943,21 @@ paths:
       tags:
         - Semaphores
       summary: Get a semaphore's holders and waiters
-      description: 'The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.'
+      description: 'The read is linearizable. The `ETag` covers only the limit, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.'
       operationId: getSemaphore
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: If-None-Match
-          in: header
-          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
-          schema:
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/If-None-Match-to-read'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
           content:
             application/json:
               schema:
-                description: 'The limit, holders and waiters of a semaphore.'
                 $ref: '#/components/schemas/SemaphoreReply'
               example:
                 name: licences
@@ -3280,62 +2002,18 @@ paths:
       description: 'Fails with `in-use` if the semaphore has holders or waiters. With `force=true`, all leases are revoked instead, waiters get 404, and the caller is logged. A semaphore that was created implicitly by acquire is deleted automatically once it is unused.'
       operationId: removeSemaphore
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: force
-          in: query
-          description: Delete even if there are active leases.
-          schema:
-            type: boolean
-            default: false
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/force'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -3363,36 +2041,15 @@ paths:
       tags:
         - Semaphores
       summary: Acquire permits
-      description: 'Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.'
+      description: 'Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large one. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.'
       operationId: acquirePermits
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to acquire permits from a semaphore. All fields are optional.
               $ref: '#/components/schemas/AcquirePermitsRequest'
             example:
               permits: 2
@@ -3407,13 +2064,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: A granted or renewed lease on permits of a semaphore.
                 $ref: '#/components/schemas/PermitLeaseReply'
               example:
                 name: licences
@@ -3459,33 +2113,12 @@ paths:
       description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewPermits
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -3494,15 +2127,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: A granted or renewed lease on permits of a semaphore.
                 $ref: '#/components/schemas/PermitLeaseReply'
               example:
                 name: licences
@@ -3521,15 +2148,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -3546,33 +2171,12 @@ paths:
       description: Ends the lease. Waiters get the permits immediately.
       operationId: releasePermits
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -3580,11 +2184,6 @@ paths:
       responses:
         '204':
           description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -3592,15 +2191,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -3617,52 +2214,17 @@ paths:
       description: 'Lists the semaphores that were created with `PUT` or are in use. Returns up to `limit` semaphores whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listSemaphores
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of semaphores.
                 $ref: '#/components/schemas/SemaphoreListReply'
               example:
                 items:
@@ -3701,24 +2263,11 @@ paths:
       tags:
         - Semaphores
       summary: Watch a semaphore
-      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for changed settings or for waiters that give up.'
+      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.'
       operationId: listenToSemaphore
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: licences
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/name-in-semaphores'
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -3749,33 +2298,12 @@ paths:
       description: 'Makes the candidate the leader. If there already is a leader, the request waits for up to `waitMs` and then fails with `not-elected`, in which case the candidate never led. Candidates are elected in arrival order; disconnecting withdraws the candidate. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `term` with your commands, so that their recipients can reject commands from an earlier leader.'
       operationId: campaign
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to become the leader of an election.
               $ref: '#/components/schemas/CampaignRequest'
             example:
               candidate: node-3
@@ -3789,13 +2317,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -3841,33 +2366,12 @@ paths:
       description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewLeadership
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -3876,15 +2380,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -3905,15 +2403,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -3930,33 +2426,12 @@ paths:
       description: Publishes a new value without a new election. Only the current leader can do this. The request does not renew the lease.
       operationId: proclaim
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to change the value that the leader publishes.
               $ref: '#/components/schemas/ProclaimRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -3968,13 +2443,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -4017,49 +2489,22 @@ paths:
       tags:
         - Elections
       summary: Resign leadership
-      description: 'Ends the leader''s lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is. If several candidates have the successor''s name, one that belongs to your principal is preferred.'
+      description: 'Ends the leader''s lease, and elects the first waiting candidate.'
       operationId: resign
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to give up leadership.
-              $ref: '#/components/schemas/ResignRequest'
+              $ref: '#/components/schemas/ReleaseRequest'
             example:
               leaseId: YOUR_LEASE_ID
-              successor: node-5
         required: true
       responses:
         '204':
           description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4067,15 +2512,13 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -4092,44 +2535,15 @@ paths:
       description: Revokes the current leader's lease and elects the next candidate. The deposed leader gets `lease-lost` on its next request. Returns 204 even if there was no leader. The caller and the reason are logged.
       operationId: deposeLeader
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/Idempotency-Key'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4155,16 +2569,7 @@ paths:
       description: 'Returns the leader and the waiting candidates. The read is linearizable. With `waitMs`, the request waits until there is a leader whose term is greater than `after`, and returns the current state if it times out. Elections do not need to be created, so an unknown name returns `leader: null` rather than 404.'
       operationId: getElection
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
+        - $ref: '#/components/parameters/name-in-elections'
         - name: after
           in: query
           description: Wait for a leader whose term is greater than this one.
@@ -4182,22 +2587,13 @@ paths:
             type: integer
             format: int64
             default: 0
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: The leader and the waiting candidates of an election. An election that was never used is reported as having no leader.
                 $ref: '#/components/schemas/ElectionReply'
               example:
                 name: scheduler
@@ -4232,52 +2628,17 @@ paths:
       description: 'Returns up to `limit` elections whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listElections
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of elections that have a leader.
                 $ref: '#/components/schemas/ElectionListReply'
               example:
                 items:
@@ -4312,21 +2673,8 @@ paths:
       description: 'Streams the server-sent events `elected`, `proclaimed`, `resigned` and `lost` until you disconnect. A `resync` event with the election''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToElection
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: scheduler
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/name-in-elections'
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -4357,33 +2705,12 @@ paths:
       description: 'Grants a membership lease, which is valid for `waitedMs` + `ttlMs`, counted from when you sent the request; renew it before then. A restarted process should join under the same name. Its old lease then ends immediately, and watchers do not see the member leave. If the name belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.'
       operationId: joinGroup
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-groups'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to join a group.
               $ref: '#/components/schemas/JoinRequest'
             example:
               member: worker-3
@@ -4397,13 +2724,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The lease of a group member.
                 $ref: '#/components/schemas/MemberLeaseReply'
               example:
                 name: workers
@@ -4450,33 +2774,12 @@ paths:
       description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to raise the TTL, and `data` to replace the member''s published data. Any instance can renew any lease.'
       operationId: renewMember
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-groups'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew a member's lease.
               $ref: '#/components/schemas/RenewMemberRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -4489,13 +2792,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The lease of a group member.
                 $ref: '#/components/schemas/MemberLeaseReply'
               example:
                 name: workers
@@ -4542,33 +2842,12 @@ paths:
       description: Ends the member's lease. Its partitions are reassigned to the other members.
       operationId: leaveGroup
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-groups'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -4576,11 +2855,6 @@ paths:
       responses:
         '204':
           description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4590,15 +2864,13 @@ paths:
         '404':
           $ref: '#/components/responses/feature-disabled'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -4616,33 +2888,12 @@ paths:
       description: 'The partitions are divided among the members that call this endpoint, in proportion to their weights. A partition has at most one owner at a time. Work on the `assigned` partitions while your lease is valid, and send their fencing tokens with your writes. Stop working on the `revoked` partitions and list them in `released` in your next request; only then are they reassigned. Call again within `syncAfterMs`, with one request in flight at a time. With `after` and `waitMs`, the request waits for the assignment to change. It does not renew the lease.'
       operationId: getAssignment
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-groups'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A member's request for its current partition assignment. The request also returns revoked partitions to the group.
               $ref: '#/components/schemas/AssignmentRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -4658,13 +2909,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: 'The partitions assigned to a group member. A partition has at most one owner at a time, like an exclusive lock.'
                 $ref: '#/components/schemas/AssignmentReply'
               example:
                 generation: 8589934689
@@ -4711,16 +2959,7 @@ paths:
       description: 'Revokes a member''s lease and reassigns its partitions. The member gets `lease-lost` on its next request, and can join again.'
       operationId: removeMember
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
+        - $ref: '#/components/parameters/name-in-groups'
         - name: member
           in: query
           description: The member to remove.
@@ -4731,34 +2970,14 @@ paths:
             pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: worker-3
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4787,16 +3006,7 @@ paths:
       description: 'The read is linearizable. With `waitMs`, the request waits until the group has at least `members` members and has changed since the generation `after`. On timeout it returns the current state, or fails with `too-few-members` if `members` was not reached. The generation never decreases, but for a group that has been empty for a while it can increase without a change.'
       operationId: getGroup
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
+        - $ref: '#/components/parameters/name-in-groups'
         - name: members
           in: query
           description: Wait until the group has at least this many members.
@@ -4821,22 +3031,13 @@ paths:
             type: integer
             format: int64
             default: 0
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: The members of a group. A group that was never used is reported as empty.
                 $ref: '#/components/schemas/GroupReply'
               example:
                 name: workers
@@ -4873,52 +3074,17 @@ paths:
       description: 'Returns up to `limit` groups whose names start with `prefix`, sorted by name, each with its first 100 members. To get the next page, pass `next` as `after`.'
       operationId: listGroups
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of groups that have members.
                 $ref: '#/components/schemas/GroupListReply'
               example:
                 items:
@@ -4955,21 +3121,8 @@ paths:
       description: 'Streams the server-sent events `joined`, `updated`, `left` and `expired` until you disconnect. A member that rejoins after a restart is reported as `updated`. A `resync` event with the group''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToGroup
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: workers
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
+        - $ref: '#/components/parameters/name-in-groups'
+        - $ref: '#/components/parameters/Last-Event-ID'
       responses:
         '200':
           description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
@@ -4995,443 +3148,17 @@ paths:
         '503':
           $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
       x-stability: preview
-  '/v1/barriers/{name}/arrive':
-    post:
-      tags:
-        - Barriers
-      summary: Arrive at a barrier and wait
-      description: 'Waits until `parties` participants have arrived, and then returns to all of them together. The barrier then resets for its next generation. A generation releases all of its participants or none. A participant that arrives twice is counted once and stays while any of its requests is waiting; disconnecting withdraws it. If another principal is waiting under the same name, the request fails with `name-taken`. If a response is lost, retry with the same `Idempotency-Key`; without the key, the retry waits for the next generation.'
-      operationId: arrive
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: start
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: A request to arrive at a barrier and wait for the other participants.
-              $ref: '#/components/schemas/ArriveRequest'
-            example:
-              participant: w-1
-              parties: 1
-              waitMs: 50000
-              data:
-                address: 10.0.0.1:7000
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: 'One generation of a barrier: the participants that were released together. Each of them receives the same response.'
-                $ref: '#/components/schemas/GenerationReply'
-              example:
-                name: start
-                generation: 4294967338
-                parties: 1
-                participants:
-                  - participant: w-1
-                    data:
-                      address: 10.0.0.1:7000
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1/barriers/{name}':
-    get:
-      tags:
-        - Barriers
-      summary: Get a barrier's participants
-      description: 'The read is linearizable. Barriers do not need to be created, so an unknown name returns an empty list rather than 404.'
-      operationId: getBarrier
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: start
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: The state of a barrier. A barrier that was never used is reported as having no participants.
-                $ref: '#/components/schemas/BarrierReply'
-              example:
-                name: start
-                generation: 4294967338
-                parties: 3
-                participants:
-                  - participant: w-1
-                    data:
-                      address: 10.0.0.1:7000
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-    delete:
-      tags:
-        - Barriers
-      summary: Break a barrier
-      description: 'All waiting participants fail with `barrier-incomplete`, and the barrier resets for its next generation. Returns 204 even if no participant was waiting.'
-      operationId: breakBarrier
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: start
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  /v1/barriers:
-    get:
-      tags:
-        - Barriers
-      summary: List barriers that have participants
-      description: 'Returns up to `limit` barriers whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
-      operationId: listBarriers
-      parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: A page of barriers that have waiting participants.
-                $ref: '#/components/schemas/BarrierListReply'
-              example:
-                items:
-                  - name: start
-                    parties: 3
-                    arrived:
-                      - w-1
-                next: start
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-  '/v1/barriers/{name}/open':
-    post:
-      tags:
-        - Barriers
-      summary: Force a barrier open
-      description: Releases the waiting participants as if all had arrived; `parties` in their response is the number actually released. The barrier then resets for its next generation. Returns 204 even if no participant was waiting.
-      operationId: openBarrier
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: start
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1/barriers/{name}/events':
-    get:
-      tags:
-        - Barriers
-      summary: Watch a barrier
-      description: 'Streams the server-sent events `arrived`, `left`, `opened` and `broken` until you disconnect. A `resync` event with the barrier''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
-      operationId: listenToBarrier
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: start
-        - name: Last-Event-ID
-          in: header
-          description: 'The `id` of the last event that you received, to resume an earlier stream.'
-          schema:
-            type: string
-      responses:
-        '200':
-          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
-          content:
-            text/event-stream:
-              schema:
-                type: string
-              example: "event: resync\nid: 5f0c1a7e90b2-17\ndata: {\"name\":\"start\",\"generation\":null,\"parties\":null,\"participants\":[]}\n\nevent: arrived\nid: 5f0c1a7e90b2-18\ndata: {\"name\":\"start\",\"participant\":\"w-1\"}\n\n"
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
   '/v1/config/{name}':
     put:
       tags:
         - Configuration
       summary: Set a configuration key
-      description: 'Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key''s `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.'
+      description: 'Stores the request body verbatim, up to 512 KiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key''s `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.'
       operationId: putConfig
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: app.shop
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
+        - $ref: '#/components/parameters/name-in-configuration'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
         - name: comment
           in: query
           description: A comment for the key's version history.
@@ -5448,18 +3175,7 @@ paths:
             minLength: 1
             pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
@@ -5476,17 +3192,12 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -5500,17 +3211,12 @@ paths:
           description: Created
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -5556,16 +3262,7 @@ paths:
       description: 'Returns the value exactly as it was stored. The read is linearizable. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304, so you can long-poll without missing an update. If the key is deleted, such a request returns 404 immediately. Without `If-None-Match`, `waitMs` waits for a missing key to be created. A response for a specific `version` has its own `ETag`, which cannot be used for conditional writes.'
       operationId: getConfig
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: app.shop
+        - $ref: '#/components/parameters/name-in-configuration'
         - name: version
           in: query
           description: The version to read instead of the latest. The key's history lists the available versions.
@@ -5582,32 +3279,16 @@ paths:
             type: integer
             format: int64
             default: 0
-        - name: If-None-Match
-          in: header
-          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
-          schema:
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/If-None-Match-to-read'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           headers:
             ETag:
-              description: The strong entity tag of the value.
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             X-Config-Version:
-              description: 'The version number, starting at 1 when the key is created.'
-              schema:
-                type: string
+              $ref: '#/components/headers/X-Config-Version'
           content:
             application/octet-stream:
               schema:
@@ -5627,8 +3308,6 @@ paths:
           $ref: '#/components/responses/not-found-or-feature-disabled'
         '409':
           $ref: '#/components/responses/wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
         '429':
           $ref: '#/components/responses/quota-exceeded-or-too-many-waiters-or-overloaded'
         '500':
@@ -5643,56 +3322,17 @@ paths:
       description: Deletes the key and its history. Send `If-Match` to delete the key only if it has not changed.
       operationId: removeConfig
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: app.shop
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-configuration'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -5724,32 +3364,14 @@ paths:
       description: 'Returns up to the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.'
       operationId: getConfigHistory
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: app.shop
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-configuration'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: The retained versions of a configuration key.
                 $ref: '#/components/schemas/ConfigHistoryReply'
               example:
                 items:
@@ -5785,53 +3407,15 @@ paths:
       description: Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
       operationId: rollBackConfig
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: app.shop
-        - name: If-Match
-          in: header
-          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
-          schema:
-            type: string
-        - name: If-None-Match
-          in: header
-          description: Set to `*` to apply the change only if the resource does not exist.
-          schema:
-            enum:
-              - '*'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-configuration'
+        - $ref: '#/components/parameters/If-Match'
+        - $ref: '#/components/parameters/If-None-Match-to-write'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to restore an earlier version of a configuration key.
               $ref: '#/components/schemas/RollbackRequest'
             example:
               version: 1
@@ -5841,17 +3425,12 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
+              $ref: '#/components/headers/ETag'
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -5893,61 +3472,26 @@ paths:
       tags:
         - Configuration
       summary: List or watch configuration keys
-      description: 'Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.'
+      description: 'Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, the values are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.'
       operationId: listConfig
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
         - name: values
           in: query
           description: Whether to include the values.
           schema:
             type: boolean
             default: false
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'A page of configuration keys, read as one consistent snapshot.'
                 $ref: '#/components/schemas/ConfigListReply'
               example:
                 items:
@@ -5985,33 +3529,12 @@ paths:
       description: 'Returns the cached value if it has not expired. Otherwise exactly one client becomes the loader, and the others wait up to `waitMs` for it to publish the value. If the loader''s lease expires or is released, the next waiter becomes the loader.'
       operationId: getOnce
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: prices
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-once'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request for a value that one client computes while the others wait (single flight). All fields are optional.
               $ref: '#/components/schemas/LoadRequest'
             example:
               ttlMs: 600000
@@ -6022,13 +3545,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: 'Either the cached value or a lease to compute it, depending on `role`. Fields that do not apply to the role are omitted.'
                 $ref: '#/components/schemas/OnceReply'
               example:
                 key: prices
@@ -6070,33 +3590,12 @@ paths:
       description: 'Stores the value, returns it to all waiters and releases the loader''s lease. If the lease has already ended, the request fails with `lease-lost` and nothing is stored.'
       operationId: publishOnce
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: prices
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-once'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A loader's request to publish the value that it computed.
               $ref: '#/components/schemas/PublishRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -6109,9 +3608,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6146,44 +3643,15 @@ paths:
       description: 'Deletes the cached value, so that the next client computes it again. A current loader loses its lease, because it may have read outdated data.'
       operationId: removeOnce
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: prices
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-once'
+        - $ref: '#/components/parameters/reason'
+        - $ref: '#/components/parameters/Idempotency-Key'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6213,33 +3681,12 @@ paths:
       description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewOnce
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: prices
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-once'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -6248,15 +3695,9 @@ paths:
       responses:
         '200':
           description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
           content:
             application/json:
               schema:
-                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: prices
@@ -6277,15 +3718,13 @@ paths:
         '404':
           $ref: '#/components/responses/feature-disabled'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -6303,33 +3742,12 @@ paths:
       description: Gives up without publishing a value. The next waiter becomes the loader.
       operationId: releaseOnce
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: prices
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-once'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
               leaseId: YOUR_LEASE_ID
@@ -6337,11 +3755,6 @@ paths:
       responses:
         '204':
           description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6351,15 +3764,13 @@ paths:
         '404':
           $ref: '#/components/responses/feature-disabled'
         '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
           $ref: '#/components/responses/too-large'
         '415':
           $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
         '429':
           $ref: '#/components/responses/quota-exceeded'
         '500':
@@ -6374,36 +3785,15 @@ paths:
       tags:
         - Rate limits
       summary: Take tokens from a rate limit
-      description: 'Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind it, or ZooKeeper is unavailable.'
+      description: 'Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind it, or ZooKeeper is unavailable.'
       operationId: takeRateLimit
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: mail
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-rate-limits'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken.
               $ref: '#/components/schemas/TakeRateLimitRequest'
             example:
               cost: 1
@@ -6416,21 +3806,14 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
             RateLimit:
-              description: 'For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`).'
-              schema:
-                type: string
+              $ref: '#/components/headers/RateLimit'
             RateLimit-Policy:
-              description: 'For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods).'
-              schema:
-                type: string
+              $ref: '#/components/headers/RateLimit-Policy'
           content:
             application/json:
               schema:
-                description: The result of a successful take from a rate limit.
                 $ref: '#/components/schemas/TakeRateLimitReply'
               example:
                 name: mail
@@ -6438,100 +3821,6 @@ paths:
                 remaining: 99
                 retryAfterMs: 0
                 resetMs: 60000
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/rate-limited-or-quota-exceeded-or-too-many-waiters-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  /v1/rate-limits/take:
-    post:
-      tags:
-        - Rate limits
-      summary: Take tokens from several rate limits
-      description: Takes from all limits or from none. A 429 names the first limit that has too few tokens.
-      operationId: takeRateLimits
-      parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: 'A request to take tokens from several rate limits atomically: from all of them or from none.'
-              $ref: '#/components/schemas/TakeRateLimitsRequest'
-            example:
-              limits:
-                - name: mail
-                  limit: 100
-                  windowMs: 60000
-                - name: mail.example.com
-                  cost: 1
-                  limit: 10
-                  windowMs: 60000
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-            RateLimit:
-              description: 'For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`).'
-              schema:
-                type: string
-            RateLimit-Policy:
-              description: 'For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods).'
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: The result of a successful take from several rate limits.
-                $ref: '#/components/schemas/TakeRateLimitsReply'
-              example:
-                limits:
-                  - name: mail
-                    allowed: true
-                    remaining: 99
-                    retryAfterMs: 0
-                    resetMs: 60000
-                  - name: mail.example.com
-                    allowed: true
-                    remaining: 9
-                    retryAfterMs: 0
-                    resetMs: 60000
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6565,33 +3854,12 @@ paths:
       description: 'Makes tokens that you took but did not use available again, to waiters first. Returning more tokens than currently count against the limit has no further effect.'
       operationId: giveBackRateLimit
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: mail
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/name-in-rate-limits'
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: Tokens that were taken from a rate limit but not used.
               $ref: '#/components/schemas/GiveBackRateLimitRequest'
             example:
               cost: 1
@@ -6600,9 +3868,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6636,32 +3902,14 @@ paths:
       description: Returns the limit's state under the parameters of the last successful take. The read is linearizable. An idle limit is eventually deleted and then returns 404.
       operationId: getRateLimit
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: mail
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/name-in-rate-limits'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: 'The state of a rate limit, under the parameters of the last successful take.'
                 $ref: '#/components/schemas/RateLimitReply'
               example:
                 name: mail
@@ -6694,44 +3942,15 @@ paths:
       description: 'Makes all tokens that were taken available again. Waiters get them first, in their original order. Returns 204 even if nothing was taken.'
       operationId: resetRateLimit
       parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: mail
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
+        - $ref: '#/components/parameters/name-in-rate-limits'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/reason'
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6761,52 +3980,17 @@ paths:
       description: 'Returns one page of the rate limits whose names start with `prefix`, sorted by name. A rate limit exists from its first take until shortly after all of its tokens are available again. For the next page, send the response''s `next` as the `after` parameter.'
       operationId: listRateLimits
       parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/delimiter'
+        - $ref: '#/components/parameters/consistency'
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A page of the rate limits from which tokens were taken recently.
                 $ref: '#/components/schemas/RateLimitListReply'
               example:
                 items:
@@ -6832,781 +4016,6 @@ paths:
         '503':
           $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
       x-stability: preview
-  '/v1/fences/{name}/pass':
-    post:
-      tags:
-        - Fences
-      summary: Check a token against a fence
-      description: 'Records the fencing token, or fails with `stale-token` if a higher token has already passed. Call it immediately before each write to the protected resource. It stops a holder that has been superseded, but not one that stalls between this check and its write. Do not use it with semaphores, whose concurrent holders have different tokens. The first request creates the fence, which exists until you delete it.'
-      operationId: passFence
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: archive
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: A request to check a fencing token against a fence before writing to the resource that it protects.
-              $ref: '#/components/schemas/PassRequest'
-            example:
-              fencingToken: 4294967338
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: 'The state of a fence, which records the highest fencing token used with an external resource.'
-                $ref: '#/components/schemas/FenceReply'
-              example:
-                resource: archive
-                highest: 4294967338
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/stale-token-or-idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1/fences/{name}':
-    get:
-      tags:
-        - Fences
-      summary: Get a fence
-      description: Returns the highest token that has passed the fence. The read is linearizable.
-      operationId: getFence
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: archive
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: 'The state of a fence, which records the highest fencing token used with an external resource.'
-                $ref: '#/components/schemas/FenceReply'
-              example:
-                resource: archive
-                highest: 4294967338
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-    delete:
-      tags:
-        - Fences
-      summary: Delete a fence
-      description: 'Discards the highest token, so that any token can pass again. Use it when the protected resource no longer exists.'
-      operationId: removeFence
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: archive
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  /v1/fences:
-    get:
-      tags:
-        - Fences
-      summary: List fences
-      description: 'Returns up to `limit` fences whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
-      operationId: listFences
-      parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: A page of fences.
-                $ref: '#/components/schemas/FenceListReply'
-              example:
-                items:
-                  - resource: archive
-                    highest: 4294967338
-                next: archive
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-  /v1/schedules:
-    get:
-      tags:
-        - Schedules
-      summary: List schedules
-      description: 'Returns up to `limit` schedules whose names start with `prefix`, sorted by name. Pass `next` as `after` for the next page.'
-      operationId: listSchedules
-      parameters:
-        - name: prefix
-          in: query
-          description: List only names that start with this prefix.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The maximum number of items to return.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The pagination cursor: the `next` value of the previous page.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
-          schema:
-            enum:
-              - /
-            type: string
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: A page of schedules.
-                $ref: '#/components/schemas/ScheduleListReply'
-              example:
-                items:
-                  - name: nightly
-                    queue: reports
-                    message:
-                      body:
-                        report: sales
-                    cron: 30 2 * * *
-                    timeZone: Europe/Berlin
-                    missed: once
-                    state: active
-                    nextAt: '2026-02-01T01:30:00.000Z'
-                    lastAt: '2026-01-31T01:30:00.000Z'
-                    lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
-                    skippedRuns: 0
-                    principal: reports
-                next: nightly
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-  '/v1/schedules/{name}':
-    get:
-      tags:
-        - Schedules
-      summary: Get a schedule
-      description: 'Returns the settings, the state, the next run and any skipped runs. The read is linearizable.'
-      operationId: getSchedule
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: nightly
-        - name: consistency
-          in: query
-          description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
-          schema:
-            enum:
-              - linearizable
-              - stale
-            type: string
-            default: linearizable
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: A schedule and its progress.
-                $ref: '#/components/schemas/ScheduleReply'
-              example:
-                name: nightly
-                queue: reports
-                message:
-                  body:
-                    report: sales
-                cron: 30 2 * * *
-                timeZone: Europe/Berlin
-                missed: once
-                state: active
-                nextAt: '2026-02-01T01:30:00.000Z'
-                lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
-                skippedRuns: 0
-                principal: reports
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-    put:
-      tags:
-        - Schedules
-      summary: Create or replace a schedule
-      description: 'Creates or replaces the schedule. If the timing is unchanged, `nextAt` is kept, and a paused schedule stays paused, so a client can safely set its schedule at every start. The caller needs the `use` permission on the queue (and on the previous queue when replacing), and becomes the schedule''s principal. The service allows 1,000 schedules, and one principal may use only its quota share of them.'
-      operationId: setSchedule
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: nightly
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: 'A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`.'
-              $ref: '#/components/schemas/SetScheduleRequest'
-            example:
-              queue: reports
-              message:
-                body:
-                  report: sales
-              cron: 30 2 * * *
-              timeZone: Europe/Berlin
-              missed: once
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: A schedule and its progress.
-                $ref: '#/components/schemas/ScheduleReply'
-              example:
-                name: nightly
-                queue: reports
-                message:
-                  body:
-                    report: sales
-                cron: 30 2 * * *
-                timeZone: Europe/Berlin
-                missed: once
-                state: active
-                nextAt: '2026-02-01T01:30:00.000Z'
-                lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
-                skippedRuns: 0
-                principal: reports
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-    delete:
-      tags:
-        - Schedules
-      summary: Delete a schedule
-      description: Messages that it has enqueued stay in their queue. The caller needs `use` on that queue.
-      operationId: removeSchedule
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: nightly
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1/schedules/{name}/pause':
-    post:
-      tags:
-        - Schedules
-      summary: Pause a schedule
-      description: The schedule enqueues nothing until it is resumed. The caller needs `use` on the schedule's queue.
-      operationId: pauseSchedule
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: nightly
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: A schedule and its progress.
-                $ref: '#/components/schemas/ScheduleReply'
-              example:
-                name: nightly
-                queue: reports
-                message:
-                  body:
-                    report: sales
-                cron: 30 2 * * *
-                timeZone: Europe/Berlin
-                missed: once
-                state: paused
-                nextAt: null
-                lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
-                skippedRuns: 0
-                principal: reports
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1/schedules/{name}/resume':
-    post:
-      tags:
-        - Schedules
-      summary: Resume a schedule
-      description: Continues with the next future run; runs during the pause are dropped. The caller needs `use` on the schedule's queue.
-      operationId: resumeSchedule
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: nightly
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-        - name: reason
-          in: query
-          description: 'The reason for this action, recorded in the audit log.'
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: A schedule and its progress.
-                $ref: '#/components/schemas/ScheduleReply'
-              example:
-                name: nightly
-                queue: reports
-                message:
-                  body:
-                    report: sales
-                cron: 30 2 * * *
-                timeZone: Europe/Berlin
-                missed: once
-                state: active
-                nextAt: '2026-02-01T01:30:00.000Z'
-                lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
-                skippedRuns: 0
-                principal: reports
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found-or-feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
   /v1/transactions:
     post:
       tags:
@@ -7615,23 +4024,11 @@ paths:
       description: 'Applies the operations in `then` if all conditions in `if` are met, and otherwise those in `else`, in one atomic ZooKeeper transaction. For example, a consumer can acknowledge a message, increment a counter and store a result together, and only while it holds a lock. Operations run in order, and each sees the effects of the preceding ones. If one fails, nothing is applied, and the response is that operation''s error with its `index`. A read-only transaction returns a consistent snapshot.'
       operationId: runTransaction
       parameters:
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
+        - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
         content:
           application/json:
             schema:
-              description: 'A list of conditions, and the operations to apply atomically depending on whether they are met.'
               $ref: '#/components/schemas/TransactionRequest'
             example:
               if:
@@ -7660,13 +4057,10 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
+              $ref: '#/components/headers/Idempotency-Replayed'
           content:
             application/json:
               schema:
-                description: The result of a transaction.
                 $ref: '#/components/schemas/TransactionReply'
               example:
                 succeeded: true
@@ -7684,7 +4078,7 @@ paths:
         '404':
           $ref: '#/components/responses/not-found-or-feature-disabled'
         '409':
-          $ref: '#/components/responses/counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/counter-out-of-range-or-queue-full-or-idempotency-in-progress-or-wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
@@ -7702,399 +4096,12 @@ paths:
         '504':
           $ref: '#/components/responses/outcome-unknown'
       x-stability: preview
-  '/terraform/{name}':
-    get:
-      tags:
-        - Terraform
-      summary: Get a Terraform state
-      description: 'The state `shop` is stored as the configuration key `terraform:shop`, so `/v1/config/terraform:shop/history` lists its earlier versions.'
-      operationId: getTerraformState
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: shop
-      responses:
-        '200':
-          description: OK
-          headers:
-            ETag:
-              description: The strong entity tag of the value.
-              schema:
-                type: string
-            X-Config-Version:
-              description: 'The version number, starting at 1 when the key is created.'
-              schema:
-                type: string
-          content:
-            application/octet-stream:
-              schema:
-                type: string
-                description: 'Binds a request whose body is stored verbatim, whatever its content type.'
-                format: binary
-              example: '{ "version": 4, "serial": 1, "lineage": "335ddd42-9427-f8dd-6f52-f5c0dd95bce2", "outputs": {}, "resources": [] }'
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/not-found'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '410':
-          $ref: '#/components/responses/feature-disabled-410'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-      x-stability: preview
-    post:
-      tags:
-        - Terraform
-      summary: Write a Terraform state
-      description: 'With `ID`, the write succeeds only while the lock with that ID is held. Without `ID`, it succeeds only if the state is not locked. Terraform locks the state with the `LOCK` and `UNLOCK` methods on the same path, which OpenAPI cannot describe. The state `shop` uses the lock `terraform:shop`, which you can inspect at `/v1/locks/terraform:shop`.'
-      operationId: putTerraformState
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: shop
-        - name: ID
-          in: query
-          description: The ID of the lock that Terraform holds on this state.
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-            type: string
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema: { }
-            example:
-              version: 4
-              serial: 1
-              lineage: 335ddd42-9427-f8dd-6f52-f5c0dd95bce2
-              outputs: { }
-              resources: [ ]
-          '*/*':
-            schema:
-              type: string
-              format: binary
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            ETag:
-              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
-              schema:
-                type: string
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: The metadata of one version of a configuration key.
-                $ref: '#/components/schemas/ConfigReply'
-              example:
-                key: terraform:shop
-                version: 3
-                size: 112
-                contentType: application/json
-                modifiedAt: '2026-01-31T09:15:00.000Z'
-                modifiedBy: 10.0.0.7
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost-or-feature-disabled-410'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '423':
-          $ref: '#/components/responses/state-locked'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-idempotency-in-progress-503-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-    delete:
-      tags:
-        - Terraform
-      summary: Delete a Terraform state
-      description: 'Deletes the state and its history, even if the state is locked. Succeeds even if the state does not exist.'
-      operationId: removeTerraformState
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: shop
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: Reports that a configuration key was deleted. It is also the data of the `removed` event.
-                $ref: '#/components/schemas/ConfigRemovedReply'
-              example:
-                key: terraform:shop
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/feature-disabled-410'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1.0-alpha1/lock/{name}':
-    post:
-      tags:
-        - Dapr
-      summary: Acquire a lock (Dapr API)
-      description: '`name` is the Dapr lock store. The request acquires the ordinary lock `store:resourceId`, which you can inspect at `GET /v1/locks/store:resourceId`. Dapr''s API supports neither waiting nor renewal; use `/v1/locks` if you need them.'
-      operationId: lockForDapr
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: lockstore
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: A lock request in the format of Dapr's distributed lock API.
-              $ref: '#/components/schemas/DaprLockRequest'
-            example:
-              resourceId: report
-              lockOwner: billing-7
-              expiryInSeconds: 60
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: The result of a Dapr lock request.
-                $ref: '#/components/schemas/DaprLockReply'
-              example:
-                success: true
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-overloaded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
-  '/v1.0-alpha1/unlock/{name}':
-    post:
-      tags:
-        - Dapr
-      summary: Release a lock (Dapr API)
-      description: 'Releases a lock that the same principal acquired through the Dapr API with the same `lockOwner`. `status` is 0 if the lock was released, 1 if it was not held, and 2 if another owner holds it.'
-      operationId: unlockForDapr
-      parameters:
-        - name: name
-          in: path
-          description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          example: lockstore
-        - name: Idempotency-Key
-          in: header
-          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-        - name: Idempotency-Retention
-          in: header
-          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
-          schema:
-            minimum: 30
-            type: integer
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: An unlock request in the format of Dapr's distributed lock API.
-              $ref: '#/components/schemas/DaprUnlockRequest'
-            example:
-              resourceId: report
-              lockOwner: billing-7
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: Present and `true` if the response is replayed from an earlier request with the same key.
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: The result of a Dapr unlock request.
-                $ref: '#/components/schemas/DaprUnlockReply'
-              example:
-                status: 0
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '404':
-          $ref: '#/components/responses/feature-disabled'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-      x-stability: preview
   /v1/status:
     get:
       tags:
         - Service
       summary: Get the instance's status
-      description: 'Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.'
+      description: 'Returns the version, the instance id, and the state of the ZooKeeper connection and of each ZooKeeper server. It also works while ZooKeeper is unavailable.'
       operationId: getStatus
       responses:
         '200':
@@ -8102,7 +4109,6 @@ paths:
           content:
             application/json:
               schema:
-                description: The status of the instance that handled the request.
                 $ref: '#/components/schemas/StatusReply'
               example:
                 version: 0.1.0
@@ -8114,65 +4120,9 @@ paths:
                   sessionTimeoutMs: 10000
                   server: 127.0.0.1:2181
                   ensemble:
-                    - 127.0.0.1:2181
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/authentication-unavailable'
-  /v1/hot:
-    get:
-      tags:
-        - Service
-      summary: List the most contended resources
-      description: 'Ranks locks, elections, semaphores and single-flight values by wait time, hold time or number of grants over the last five minutes. The statistics cover only this instance''s clients, so query every instance for a complete picture. An instance tracks only the few hundred busiest resources.'
-      operationId: listHotResources
-      parameters:
-        - name: by
-          in: query
-          description: 'The measure to rank by: total wait time (`waits`), total hold time (`holds`) or number of grants (`churn`).'
-          schema:
-            enum:
-              - waits
-              - holds
-              - churn
-            type: string
-            default: waits
-        - name: limit
-          in: query
-          description: The maximum number of resources to return.
-          schema:
-            maximum: 100
-            minimum: 1
-            type: integer
-            format: int64
-            default: 20
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: The most contended resources on one instance.
-                $ref: '#/components/schemas/HotReply'
-              example:
-                by: waits
-                windowMs: 300000
-                items:
-                  - kind: locks
-                    name: report
-                    grants: 15
-                    rejections: 2
-                    waits: 12
-                    waitedMs: 3400
-                    heldMs: 9000
+                    - address: 127.0.0.1:2181
+                      state: standalone
+                ready: true
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -8198,7 +4148,6 @@ paths:
           content:
             application/json:
               schema:
-                description: The response of a successful health probe.
                 $ref: '#/components/schemas/ProbeReply'
               example:
                 status: live
@@ -8221,7 +4170,6 @@ paths:
           content:
             application/json:
               schema:
-                description: The response of a successful health probe.
                 $ref: '#/components/schemas/ProbeReply'
               example:
                 status: ready
@@ -8246,7 +4194,6 @@ paths:
           content:
             application/json:
               schema:
-                description: The response of a successful health probe.
                 $ref: '#/components/schemas/ProbeReply'
               example:
                 status: ready
@@ -8325,7 +4272,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none. Default: 1.'
+          description: 'The number of permits to acquire. Either all are granted or none. Default: 1.'
           format: int64
         limit:
           maximum: 1000000
@@ -8425,7 +4372,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease expires or is force-released, because the job may not have finished. Default: 0.'
+          description: 'The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once. Default: 0.'
           format: int64
         mode:
           oneOf:
@@ -8449,36 +4396,32 @@ components:
           description: String key-value pairs that are visible to every client that can read the lock. At most 4 KiB as JSON.
       additionalProperties: false
       description: A request to acquire a lock. All fields are optional.
-    ArriveRequest:
-      required:
-        - participant
-        - parties
-      type: object
-      properties:
-        participant:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type: string
-          description: The participant's name. A participant that arrives twice in one generation is counted once.
-        parties:
-          maximum: 1000
-          minimum: 1
-          type: integer
-          description: 'The number of participants needed to open the barrier, including this one. All participants must send the same number.'
-          format: int64
-        waitMs:
-          maximum: 600000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: 'How long to wait for the other participants, in milliseconds. Use 50,000 or less behind a proxy. Default: 60000.'
-          format: int64
-        data:
-          description: 'Data to pass to the other participants: any JSON value of at most 4 KiB, and at most 128 KiB divided by `parties`.'
-      additionalProperties: false
-      description: A request to arrive at a barrier and wait for the other participants.
+    AlreadyRanProblem:
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required:
+            - availableInMs
+            - code
+            - fencingToken
+            - owner
+          type: object
+          properties:
+            owner:
+              minLength: 1
+              type: string
+              description: The `owner` of the client that ran the job.
+            fencingToken:
+              type: integer
+              description: The fencing token of that run.
+              format: int64
+            availableInMs:
+              type: integer
+              description: 'The approximate rest of that run''s minimum hold, in milliseconds. 0 if the job took longer than the hold.'
+              format: int64
+            code:
+              const: already-ran
+              type: string
+      description: 'Another client has run the job: it held the lock with a `minHoldMs`, and released it without `reopen`. Skip the job.'
     AssignedPartition:
       required:
         - fencingToken
@@ -8582,89 +4525,6 @@ components:
               const: authentication-unavailable
               type: string
       description: The token cannot be verified now.
-    BarrierIncompleteProblem:
-      allOf:
-        - $ref: '#/components/schemas/Problem'
-        - required:
-            - arrived
-            - code
-            - parties
-          type: object
-          properties:
-            arrived:
-              type: array
-              items:
-                type: string
-              description: 'The names of the participants that had arrived, including the caller.'
-            parties:
-              type: integer
-              description: The number of participants needed to open the barrier.
-              format: int64
-            code:
-              const: barrier-incomplete
-              type: string
-      description: 'The barrier did not open, and the participant is no longer waiting at it.'
-    BarrierListReply:
-      required:
-        - items
-        - next
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            description: A barrier in a list.
-            $ref: '#/components/schemas/WaitingBarrierReply'
-          description: 'The barriers, sorted by name. A page can have fewer than `limit` items even if more pages follow.'
-        next:
-          minLength: 1
-          type:
-            - 'null'
-            - string
-          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
-        prefixes:
-          type: array
-          items:
-            type: string
-          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
-        unreadable:
-          type: array
-          items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
-            $ref: '#/components/schemas/UnreadableReply'
-          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
-      description: A page of barriers that have waiting participants.
-    BarrierReply:
-      required:
-        - generation
-        - name
-        - participants
-        - parties
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The barrier's name.
-        generation:
-          type:
-            - 'null'
-            - integer
-          description: 'The number of the last generation that was released, or null if the barrier has not opened recently.'
-          format: int64
-        parties:
-          type:
-            - 'null'
-            - integer
-          description: 'The number of participants needed to open the barrier, or null if no participant is waiting.'
-          format: int64
-        participants:
-          type: array
-          items:
-            description: A participant at a barrier.
-            $ref: '#/components/schemas/ParticipantReply'
-          description: 'The waiting participants, in arrival order.'
-      description: The state of a barrier. A barrier that was never used is reported as having no participants.
     CampaignRequest:
       required:
         - candidate
@@ -8816,16 +4676,6 @@ components:
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: 'A page of configuration keys, read as one consistent snapshot.'
-    ConfigRemovedReply:
-      required:
-        - key
-      type: object
-      properties:
-        key:
-          minLength: 1
-          type: string
-          description: The name of the deleted key.
-      description: Reports that a configuration key was deleted. It is also the data of the `removed` event.
     ConfigReply:
       required:
         - contentType
@@ -8906,6 +4756,10 @@ components:
               type: integer
               description: 'The counter''s current value, which the request did not change.'
               format: int64
+            expiresInMs:
+              type: integer
+              description: 'The time until the counter expires, in milliseconds. Omitted if it has no TTL.'
+              format: int64
             code:
               const: counter-out-of-range
               type: string
@@ -8934,73 +4788,11 @@ components:
           type: string
           description: 'When the counter was last changed (wall-clock time, for display).'
           format: date-time
-      description: The state of a counter.
-    DaprLockReply:
-      required:
-        - success
-      type: object
-      properties:
-        success:
-          type: boolean
-          description: 'True if the lock was acquired. False if it is already held, even by the same owner.'
-      description: The result of a Dapr lock request.
-    DaprLockRequest:
-      required:
-        - expiryInSeconds
-        - lockOwner
-        - resourceId
-      type: object
-      properties:
-        resourceId:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: 'The resource to lock. The lock is named `store:resourceId`, which must be a valid resource name.'
-        lockOwner:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: 'The lock''s owner. The same value is needed to unlock, so use a new unique value for each lock request.'
-        expiryInSeconds:
-          maximum: 86400
-          minimum: 1
+        expiresInMs:
           type: integer
-          description: The number of seconds after which the lock expires.
+          description: 'The time until the counter expires, in milliseconds. Omitted if it has no TTL.'
           format: int64
-      additionalProperties: false
-      description: A lock request in the format of Dapr's distributed lock API.
-    DaprUnlockReply:
-      required:
-        - status
-      type: object
-      properties:
-        status:
-          type: integer
-          description: '0: the lock was released. 1: the lock was not held. 2: another owner holds the lock.'
-          format: int32
-      description: The result of a Dapr unlock request.
-    DaprUnlockRequest:
-      required:
-        - lockOwner
-        - resourceId
-      type: object
-      properties:
-        resourceId:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: The resource to unlock.
-        lockOwner:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: The `lockOwner` that was sent with the lock request.
-      additionalProperties: false
-      description: An unlock request in the format of Dapr's distributed lock API.
+      description: The state of a counter.
     DeadLetterEffect:
       enum:
         - continue
@@ -9350,51 +5142,6 @@ components:
               const: feature-disabled
               type: string
       description: The feature is disabled.
-    FenceListReply:
-      required:
-        - items
-        - next
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            description: 'The state of a fence, which records the highest fencing token used with an external resource.'
-            $ref: '#/components/schemas/FenceReply'
-          description: 'The fences, sorted by name.'
-        next:
-          minLength: 1
-          type:
-            - 'null'
-            - string
-          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
-        prefixes:
-          type: array
-          items:
-            type: string
-          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
-        unreadable:
-          type: array
-          items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
-            $ref: '#/components/schemas/UnreadableReply'
-          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
-      description: A page of fences.
-    FenceReply:
-      required:
-        - highest
-        - resource
-      type: object
-      properties:
-        resource:
-          minLength: 1
-          type: string
-          description: The name of the resource that the fence protects.
-        highest:
-          type: integer
-          description: The highest fencing token that has passed the fence. Lower tokens are rejected.
-          format: int64
-      description: 'The state of a fence, which records the highest fencing token used with an external resource.'
     ForbiddenHostProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9433,33 +5180,6 @@ components:
               const: forbidden
               type: string
       description: The client lacks a required permission.
-    GenerationReply:
-      required:
-        - generation
-        - name
-        - participants
-        - parties
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The barrier's name.
-        generation:
-          type: integer
-          description: 'The generation number. It increases each time the barrier opens, not always by one.'
-          format: int64
-        parties:
-          type: integer
-          description: The number of participants that were released.
-          format: int64
-        participants:
-          type: array
-          items:
-            description: A participant at a barrier.
-            $ref: '#/components/schemas/ParticipantReply'
-          description: 'The participants, in arrival order.'
-      description: 'One generation of a barrier: the participants that were released together. Each of them receives the same response.'
     GiveBackRateLimitRequest:
       type: object
       properties:
@@ -9594,72 +5314,7 @@ components:
           additionalProperties:
             type: string
           description: The metadata that the holder sent with its request.
-        name:
-          type: string
-          description: The lock's name. Present only where the holders of several locks are listed together.
       description: A holder of a lock.
-    HotReply:
-      required:
-        - by
-        - items
-        - windowMs
-      type: object
-      properties:
-        by:
-          minLength: 1
-          type: string
-          description: 'The measure by which the items are ranked: `waits`, `holds` or `churn`.'
-        windowMs:
-          type: integer
-          description: 'The length of the recent period that the statistics cover, in milliseconds.'
-          format: int64
-        items:
-          type: array
-          items:
-            description: The usage statistics of one resource.
-            $ref: '#/components/schemas/HotResourceReply'
-          description: 'The resources, highest first.'
-      description: The most contended resources on one instance.
-    HotResourceReply:
-      required:
-        - grants
-        - heldMs
-        - kind
-        - name
-        - rejections
-        - waitedMs
-        - waits
-      type: object
-      properties:
-        kind:
-          minLength: 1
-          type: string
-          description: 'The kind of resource: `locks`, `elections`, `semaphores` or `once`.'
-        name:
-          minLength: 1
-          type: string
-          description: The resource's name.
-        grants:
-          type: integer
-          description: The number of leases granted.
-          format: int64
-        rejections:
-          type: integer
-          description: The number of requests rejected because the resource was unavailable.
-          format: int64
-        waits:
-          type: integer
-          description: 'The number of requests that had to wait, whether or not they succeeded.'
-          format: int64
-        waitedMs:
-          type: integer
-          description: 'The total time that requests waited, in milliseconds.'
-          format: int64
-        heldMs:
-          type: integer
-          description: 'The total time that leases were held, in milliseconds, including leases that are still held.'
-          format: int64
-      description: The usage statistics of one resource.
     IdempotencyInProgressProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9747,6 +5402,10 @@ components:
           type: integer
           description: The value before the increment.
           format: int64
+        expiresInMs:
+          type: integer
+          description: 'The time until the counter expires, in milliseconds. Omitted if it has no TTL.'
+          format: int64
       description: The result of an increment.
     IncrementRequest:
       type: object
@@ -9774,6 +5433,14 @@ components:
             - 'null'
             - integer
           description: 'The value to start from if the counter does not exist yet. Default: 0.'
+          format: int64
+        ttlMs:
+          maximum: 34560000000
+          minimum: 1
+          type:
+            - 'null'
+            - integer
+          description: 'The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later increments do not postpone the expiry. If omitted, a new counter never expires.'
           format: int64
       additionalProperties: false
       description: A request to increment a counter. All fields are optional.
@@ -9979,7 +5646,7 @@ components:
         - fencingToken
         - kind
         - metadata
-        - names
+        - name
         - owner
         - remainingMs
         - ttlMs
@@ -9988,18 +5655,17 @@ components:
         kind:
           minLength: 1
           type: string
-          description: 'What the lease is for: `lock`, `multilock` (several locks), `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value).'
-        names:
-          type: array
-          items:
-            type: string
-          description: The names of the leased resources.
+          description: 'What the lease is for: `lock`, `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value).'
+        name:
+          minLength: 1
+          type: string
+          description: The name of the leased resource.
         owner:
           minLength: 1
           type: string
           description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
         mode:
-          description: 'The lock mode. Omitted for semaphores, and for multi-locks, where each entry of `locks` has its own mode.'
+          description: The lock mode. Omitted for semaphores.
           $ref: '#/components/schemas/LockMode'
         fencingToken:
           type: integer
@@ -10022,41 +5688,11 @@ components:
           additionalProperties:
             type: string
           description: The metadata that the holder sent with its request.
-        locks:
-          type: array
-          items:
-            description: One lock of a multi-lock lease.
-            $ref: '#/components/schemas/LeasedLock'
-          description: 'For a multi-lock: its locks, sorted by name.'
         permits:
           type: integer
           description: 'For a semaphore: the number of permits held.'
           format: int32
-        members:
-          type: array
-          items:
-            type: string
-          description: 'For a pool: the pool members held.'
       description: The state of an active lease.
-    LeasedLock:
-      required:
-        - fencingToken
-        - mode
-        - name
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The lock's name.
-        mode:
-          description: 'The lock mode: `exclusive` or `shared`.'
-          $ref: '#/components/schemas/LockMode'
-        fencingToken:
-          type: integer
-          description: 'Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.'
-          format: int64
-      description: One lock of a multi-lock lease.
     LimitMismatchProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10163,10 +5799,10 @@ components:
               items:
                 description: A holder of a lock.
                 $ref: '#/components/schemas/HolderReply'
-              description: 'The current holders, at most 100 per lock. For a multi-lock request, the holders of all unavailable locks, each with the lock''s `name`.'
+              description: The first 100 holders.
             queueLength:
               type: integer
-              description: 'The number of waiters. For a multi-lock request, the total for all unavailable locks.'
+              description: The number of waiters.
               format: int32
             code:
               const: lock-held
@@ -10254,24 +5890,6 @@ components:
           type: string
           description: 'The owner that released the lock, if the lock is unavailable because that owner''s `minHoldMs` has not elapsed. Otherwise omitted.'
       description: The holders and waiters of a lock. A lock that was never used is reported as free.
-    LockToAcquire:
-      required:
-        - name
-      type: object
-      properties:
-        name:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type: string
-          description: The lock's name.
-        mode:
-          oneOf:
-            - type: 'null'
-            - $ref: '#/components/schemas/LockMode'
-          description: '`exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive.'
-      additionalProperties: false
-      description: One lock in a multi-lock request.
     MemberLeaseReply:
       required:
         - acquiredAt
@@ -10381,112 +5999,7 @@ components:
           type: integer
           description: 'How long the message is hidden from other consumers (the visibility timeout), in milliseconds.'
           format: int64
-        scheduledAt:
-          type: string
-          description: The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
-          format: date-time
       description: A leased message.
-    MultiAcquireRequest:
-      required:
-        - locks
-      type: object
-      properties:
-        locks:
-          maxItems: 32
-          minItems: 1
-          type: array
-          items:
-            description: One lock in a multi-lock request.
-            $ref: '#/components/schemas/LockToAcquire'
-          description: 'The locks to acquire, without duplicates. The order does not matter.'
-        ttlMs:
-          maximum: 86400000
-          minimum: 500
-          type:
-            - 'null'
-            - integer
-          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
-          format: int64
-        waitMs:
-          maximum: 600000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: 'How long to wait if any of the locks is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.'
-          format: int64
-        lockDelayMs:
-          maximum: 600000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: 'How long the locks stay unavailable after this lease expires or is force-released, in milliseconds. It does not apply after a normal release. Default: 0.'
-          format: int64
-        owner:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type:
-            - 'null'
-            - string
-          description: 'A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client''s IP address.'
-        metadata:
-          type:
-            - 'null'
-            - object
-          additionalProperties:
-            type: string
-          description: String key-value pairs that are visible to every client that can read one of the locks. At most 4 KiB as JSON.
-      additionalProperties: false
-      description: 'A request to acquire several locks atomically: either all are granted or none.'
-    MultiLeaseReply:
-      required:
-        - acquiredAt
-        - expiresAt
-        - fencingToken
-        - leaseId
-        - locks
-        - owner
-        - ttlMs
-        - waitedMs
-      type: object
-      properties:
-        locks:
-          type: array
-          items:
-            description: One lock of a multi-lock lease.
-            $ref: '#/components/schemas/LeasedLock'
-          description: 'The locks, sorted by name.'
-        leaseId:
-          minLength: 1
-          type: string
-          description: 'The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.'
-        fencingToken:
-          type: integer
-          description: 'The fencing token. It is the same for all the locks, because they were granted in one transaction.'
-          format: int64
-        owner:
-          minLength: 1
-          type: string
-          description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
-        ttlMs:
-          type: integer
-          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.'
-          format: int64
-        waitedMs:
-          type: integer
-          description: 'How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.'
-          format: int64
-        acquiredAt:
-          type: string
-          description: 'When the locks were granted (wall-clock time, for display).'
-          format: date-time
-        expiresAt:
-          type: string
-          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
-          format: date-time
-      description: A granted or renewed lease on several locks.
     NackReply:
       required:
         - lost
@@ -10525,14 +6038,6 @@ components:
             - 'null'
             - integer
           description: 'How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue''s backoff applies.'
-          format: int64
-        defaultBackoffMs:
-          maximum: 604800000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: 'The backoff to apply if the queue''s `backoffMs` is 0, in milliseconds. Like that setting, it doubles with each failed delivery, up to the queue''s `maxBackoffMs`. Ignored if `delayMs` is given.'
           format: int64
         reason:
           maxLength: 1000
@@ -10745,49 +6250,6 @@ components:
               const: overloaded
               type: string
       description: The instance is overloaded.
-    ParticipantReply:
-      required:
-        - data
-        - participant
-      type: object
-      properties:
-        participant:
-          minLength: 1
-          type: string
-          description: The participant's name.
-        data:
-          description: 'The data that the participant sent, or null if it sent none.'
-      description: A participant at a barrier.
-    PassOperation:
-      required:
-        - fencingToken
-        - resource
-      type: object
-      properties:
-        resource:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type: string
-          description: The name of the resource that the fence protects.
-        fencingToken:
-          minimum: 0
-          type: integer
-          format: int64
-      additionalProperties: false
-      description: Checks a fencing token against a fence. The transaction fails if the token is stale.
-    PassRequest:
-      required:
-        - fencingToken
-      type: object
-      properties:
-        fencingToken:
-          minimum: 0
-          type: integer
-          description: The fencing token of your lease.
-          format: int64
-      additionalProperties: false
-      description: A request to check a fencing token against a fence before writing to the resource that it protects.
     PermitHolderReply:
       required:
         - acquiredAt
@@ -10806,11 +6268,6 @@ components:
           type: integer
           description: The number of permits held.
           format: int32
-        members:
-          type: array
-          items:
-            type: string
-          description: 'For a pool: the members held. Otherwise omitted.'
         fencingToken:
           type: integer
           description: The holder's fencing token.
@@ -10850,18 +6307,13 @@ components:
           type: integer
           description: The number of permits held.
           format: int32
-        members:
-          type: array
-          items:
-            type: string
-          description: 'For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted.'
         leaseId:
           minLength: 1
           type: string
           description: 'The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: 'The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain semaphore, several holders can have the same token.'
+          description: The fencing token. Holders that were granted their permits together have the same token.
           format: int64
         owner:
           minLength: 1
@@ -11173,10 +6625,6 @@ components:
           type: string
           description: 'When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.'
           format: date-time
-        scheduledAt:
-          type: string
-          description: The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
-          format: date-time
       description: 'A message in a queue, with its state and delivery history.'
     QueueMessagesReply:
       required:
@@ -11263,7 +6711,7 @@ components:
           format: int64
         backoffMs:
           type: integer
-          description: 'The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.'
+          description: 'How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.'
           format: int64
         maxBackoffMs:
           type: integer
@@ -11344,6 +6792,7 @@ components:
         - name
         - remaining
         - resetMs
+        - windowMs
       type: object
       properties:
         name:
@@ -11352,11 +6801,11 @@ components:
           description: The name of the limit.
         limit:
           type: integer
-          description: The number of tokens per window or period.
+          description: The number of tokens per window.
           format: int64
         windowMs:
           type: integer
-          description: The length of the window in milliseconds. Omitted for a period.
+          description: The length of the window in milliseconds.
           format: int64
         burst:
           type: integer
@@ -11370,75 +6819,7 @@ components:
           type: integer
           description: 'The time in milliseconds until the whole limit is available again, if nothing more is taken.'
           format: int64
-        period:
-          type: string
-          description: '`day` or `month`. Omitted for a window.'
-        timeZone:
-          type: string
-          description: 'The IANA time zone of the period, in its canonical spelling. Omitted for a window.'
       description: 'The state of a rate limit, under the parameters of the last successful take.'
-    RateLimitToTake:
-      required:
-        - limit
-        - name
-      type: object
-      properties:
-        name:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type: string
-          description: The name of the limit.
-        cost:
-          maximum: 1000000000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: ' Default: 1.'
-          format: int64
-        limit:
-          maximum: 1000000000
-          minimum: 1
-          type: integer
-          format: int64
-        windowMs:
-          maximum: 2678400000
-          minimum: 100
-          type:
-            - 'null'
-            - integer
-          format: int64
-        period:
-          pattern: ^(day|month)$
-          type:
-            - 'null'
-            - string
-        timeZone:
-          maxLength: 123
-          minLength: 1
-          pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
-          type:
-            - 'null'
-            - string
-          description: ' Default: UTC.'
-        burst:
-          maximum: 1000000000
-          minimum: 1
-          type:
-            - 'null'
-            - integer
-          format: int64
-        waitMs:
-          maximum: 600000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: ' Default: 0.'
-          format: int64
-      additionalProperties: false
-      description: 'A take from one of several rate limits, with the same fields as a single take.'
     RateLimitedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11463,7 +6844,7 @@ components:
               type: integer
               description: 'The time in milliseconds until the whole limit is available again, if nothing more is taken.'
               format: int64
-      description: A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request.
+      description: A rate limit has too few tokens. Nothing was taken.
     ReadOperation:
       type: object
       properties:
@@ -11506,14 +6887,6 @@ components:
     RedriveRequest:
       type: object
       properties:
-        max:
-          maximum: 1000000
-          minimum: 1
-          type:
-            - 'null'
-            - integer
-          description: 'The maximum number of dead letters to requeue, oldest first. Default: 1000000.'
-          format: int64
         messageIds:
           maxItems: 100
           minItems: 1
@@ -11522,7 +6895,7 @@ components:
             - array
           items:
             type: string
-          description: Requeue only the dead letters with these ids. Ids of other messages are ignored.
+          description: 'Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued.'
       additionalProperties: false
       description: A request to requeue dead letters. All fields are optional.
     ReleaseLeasesReply:
@@ -11714,27 +7087,6 @@ components:
           description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
       description: A lease that was renewed.
-    ResignRequest:
-      required:
-        - leaseId
-      type: object
-      properties:
-        leaseId:
-          maxLength: 512
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: The lease id returned by campaign.
-        successor:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type:
-            - 'null'
-            - string
-          description: 'The candidate that should become the next leader. If this is omitted or that candidate is not waiting, the first waiting candidate is elected.'
-      additionalProperties: false
-      description: A request to give up leadership.
     RollbackRequest:
       required:
         - version
@@ -11747,110 +7099,6 @@ components:
           format: int64
       additionalProperties: false
       description: A request to restore an earlier version of a configuration key.
-    ScheduleListReply:
-      required:
-        - items
-        - next
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            description: A schedule and its progress.
-            $ref: '#/components/schemas/ScheduleReply'
-          description: 'The schedules, sorted by name.'
-        next:
-          minLength: 1
-          type:
-            - 'null'
-            - string
-          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
-        prefixes:
-          type: array
-          items:
-            type: string
-          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
-        unreadable:
-          type: array
-          items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
-            $ref: '#/components/schemas/UnreadableReply'
-          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
-      description: A page of schedules.
-    ScheduleReply:
-      required:
-        - lastAt
-        - lastMessageId
-        - message
-        - missed
-        - name
-        - nextAt
-        - queue
-        - skippedRuns
-        - state
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The name of the schedule.
-        queue:
-          minLength: 1
-          type: string
-          description: The queue that receives the messages.
-        message:
-          description: The message that every run enqueues.
-          $ref: '#/components/schemas/NewMessage'
-        cron:
-          type: string
-          description: The cron expression. Omitted for an interval.
-        timeZone:
-          type: string
-          description: 'The IANA time zone of the cron expression, in its canonical spelling. Omitted for an interval.'
-        everyMs:
-          type: integer
-          description: The interval in milliseconds. Omitted for a cron expression.
-          format: int64
-        missed:
-          minLength: 1
-          type: string
-          description: 'The policy for missed runs: `once` or `skip`.'
-        state:
-          minLength: 1
-          type: string
-          description: '`active`; `paused`; `suspended` if the principal has lost a permission; or `invalid` if the stored settings cannot be evaluated.'
-        nextAt:
-          type:
-            - 'null'
-            - string
-          description: The next run; null unless the schedule is active. A time in the past means that the run is late.
-          format: date-time
-        lastAt:
-          type:
-            - 'null'
-            - string
-          description: The time for which the last enqueued message was scheduled; null if there was none.
-          format: date-time
-        lastMessageId:
-          minLength: 1
-          type:
-            - 'null'
-            - string
-          description: The ID of the last enqueued message; null if there was none.
-        skippedRuns:
-          type: integer
-          description: How many runs enqueued no message. Runs that were due while the schedule was paused are not counted.
-          format: int64
-        lastSkipped:
-          description: The most recent skip. Omitted if no run was skipped.
-          $ref: '#/components/schemas/SkippedRunReply'
-        principal:
-          type: string
-          description: The principal that last set the schedule. Omitted if it was set without authentication.
-        error:
-          type: string
-          description: Why the schedule is suspended or invalid. Omitted otherwise.
-      description: A schedule and its progress.
     SemaphoreListReply:
       required:
         - items
@@ -11903,11 +7151,6 @@ components:
           type: integer
           description: The number of permits that are not held.
           format: int32
-        members:
-          type: array
-          items:
-            type: string
-          description: 'For a pool: all of its members. Otherwise omitted.'
         holders:
           type: array
           items:
@@ -11952,6 +7195,14 @@ components:
           type: integer
           description: The new value.
           format: int64
+        ttlMs:
+          maximum: 34560000000
+          minimum: 1
+          type:
+            - 'null'
+            - integer
+          description: 'The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.'
+          format: int64
       additionalProperties: false
       description: A request to set a counter's value.
     SetQueueRequest:
@@ -11979,7 +7230,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure. Default: 0.'
+          description: 'How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery. 0 means no delay. A message whose lease has expired is not delayed. Default: 1000.'
           format: int64
         maxBackoffMs:
           maximum: 604800000
@@ -12009,137 +7260,24 @@ components:
           format: int64
       additionalProperties: false
       description: The settings of a queue. Omitted fields are reset to their defaults.
-    SetScheduleRequest:
-      required:
-        - message
-        - queue
-      type: object
-      properties:
-        queue:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-          type: string
-          description: The queue that receives the messages. It is created if it does not exist.
-        message:
-          description: 'The message that every run enqueues, with the same fields as in enqueue. Its body may have up to 16 KiB.'
-          $ref: '#/components/schemas/NewMessage'
-        cron:
-          maxLength: 200
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type:
-            - 'null'
-            - string
-          description: 'A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). An optional sixth field, written first, gives the seconds. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent.'
-        timeZone:
-          maxLength: 123
-          minLength: 1
-          pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
-          type:
-            - 'null'
-            - string
-          description: 'The IANA time zone of `cron`, such as `Europe/Berlin`. Case is ignored. Default: UTC.'
-        everyMs:
-          maximum: 31622400000
-          minimum: 500
-          type:
-            - 'null'
-            - integer
-          description: The interval between runs in milliseconds. The first run is one interval after the schedule is set.
-          format: int64
-        missed:
-          pattern: ^(once|skip)$
-          type:
-            - 'null'
-            - string
-          description: 'What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, and `skip` enqueues nothing. Default: once.'
-      additionalProperties: false
-      description: 'A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`.'
     SetSemaphoreRequest:
+      required:
+        - limit
       type: object
       properties:
         limit:
           maximum: 1000000
           minimum: 1
-          type:
-            - 'null'
-            - integer
+          type: integer
           description: The total number of permits.
           format: int64
-        members:
-          maxItems: 500
-          minItems: 1
-          type:
-            - 'null'
-            - array
-          items:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
-            type: string
-          description: The unique names of the pool's members. Each grant names the members that its holder may use exclusively.
       additionalProperties: false
-      description: The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources.
-    SkippedRunReply:
-      required:
-        - at
-        - reason
-      type: object
-      properties:
-        at:
-          type: string
-          description: The time for which the first of these runs was scheduled.
-          format: date-time
-        reason:
-          minLength: 1
-          type: string
-          description: '`duplicate` if the queue had a message with the same `deduplicationKey`. For a run that was more than 10 seconds late: `queue-full`, `quota-exceeded`, or else `missed`.'
-      description: 'One run, or several consecutive runs, that enqueued no message.'
-    StaleTokenProblem:
-      allOf:
-        - $ref: '#/components/schemas/Problem'
-        - required:
-            - code
-            - highest
-          type: object
-          properties:
-            highest:
-              type: integer
-              description: The highest fencing token that has passed the fence.
-              format: int64
-            code:
-              const: stale-token
-              type: string
-      description: The fencing token is lower than one that has already passed the fence.
-    StateLockedProblem:
-      allOf:
-        - $ref: '#/components/schemas/Problem'
-        - required:
-            - code
-          type: object
-          properties:
-            ID:
-              type: string
-              description: 'The lock ID, which Terraform displays. If the lock was not acquired by Terraform, this is the holder''s owner.'
-            Who:
-              type: string
-              description: The lock's holder.
-            Operation:
-              type: string
-              description: The Terraform operation that the holder is running.
-            Created:
-              type: string
-              description: When the lock was acquired.
-              format: date-time
-            code:
-              const: state-locked
-              type: string
-      description: Another client holds the state's lock. The fields have the names that Terraform expects.
+      description: The settings of a semaphore.
     StatusReply:
       required:
         - draining
         - instanceId
+        - ready
         - version
         - zooKeeper
       type: object
@@ -12158,6 +7296,9 @@ components:
         zooKeeper:
           description: The instance's connection to ZooKeeper.
           $ref: '#/components/schemas/ZooKeeperReply'
+        ready:
+          type: boolean
+          description: 'Whether the instance can serve requests, as `/readyz` reports it.'
         diskFull:
           type: boolean
           description: True while the disk of the embedded store is full and new data is rejected; otherwise absent.
@@ -12205,6 +7346,7 @@ components:
     TakeRateLimitRequest:
       required:
         - limit
+        - windowMs
       type: object
       properties:
         cost:
@@ -12219,37 +7361,21 @@ components:
           maximum: 1000000000
           minimum: 1
           type: integer
-          description: The number of tokens per window or period.
+          description: The number of tokens per window.
           format: int64
         windowMs:
           maximum: 2678400000
           minimum: 100
-          type:
-            - 'null'
-            - integer
-          description: The length of the window in milliseconds. Either this or `period` is required.
+          type: integer
+          description: The length of the window in milliseconds.
           format: int64
-        period:
-          pattern: ^(day|month)$
-          type:
-            - 'null'
-            - string
-          description: '`day` or `month`: the count resets at the start of each calendar day or month in `timeZone`.'
-        timeZone:
-          maxLength: 123
-          minLength: 1
-          pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
-          type:
-            - 'null'
-            - string
-          description: 'With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored. Default: UTC.'
         burst:
           maximum: 1000000000
           minimum: 1
           type:
             - 'null'
             - integer
-          description: 'With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.'
+          description: Makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
           format: int64
         waitMs:
           maximum: 600000
@@ -12261,33 +7387,6 @@ components:
           format: int64
       additionalProperties: false
       description: A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken.
-    TakeRateLimitsReply:
-      required:
-        - limits
-      type: object
-      properties:
-        limits:
-          type: array
-          items:
-            description: The result of a successful take from a rate limit.
-            $ref: '#/components/schemas/TakeRateLimitReply'
-          description: 'One result per limit, in the order of the request.'
-      description: The result of a successful take from several rate limits.
-    TakeRateLimitsRequest:
-      required:
-        - limits
-      type: object
-      properties:
-        limits:
-          maxItems: 100
-          minItems: 1
-          type: array
-          items:
-            description: 'A take from one of several rate limits, with the same fields as a single take.'
-            $ref: '#/components/schemas/RateLimitToTake'
-          description: 1 to 100 limits with distinct names.
-      additionalProperties: false
-      description: 'A request to take tokens from several rate limits atomically: from all of them or from none.'
     TooFewMembersProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -12428,11 +7527,6 @@ components:
             - type: 'null'
             - $ref: '#/components/schemas/ReleaseRequest'
           description: Releases a lease. The transaction fails if the lease has ended.
-        pass:
-          oneOf:
-            - type: 'null'
-            - $ref: '#/components/schemas/PassOperation'
-          description: Checks a fencing token against a fence. The transaction fails if the token is stale.
         read:
           oneOf:
             - type: 'null'
@@ -12605,27 +7699,6 @@ components:
           description: 'The approximate time that the waiter has been waiting, in milliseconds.'
           format: int64
       description: A client that is waiting for a lock.
-    WaitingBarrierReply:
-      required:
-        - arrived
-        - name
-        - parties
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The barrier's name.
-        parties:
-          type: integer
-          description: The number of participants needed to open the barrier.
-          format: int64
-        arrived:
-          type: array
-          items:
-            type: string
-          description: 'The names of the first 100 waiting participants, in arrival order.'
-      description: A barrier in a list.
     WaitsReply:
       required:
         - deadlocks
@@ -12695,12 +7768,28 @@ components:
         ensemble:
           type: array
           items:
-            type: string
-          description: The configured ZooKeeper servers. Empty if the instance uses the embedded store.
+            description: 'One ZooKeeper server, as the instance found it at its last check. The instance checks every server about every 5 s.'
+            $ref: '#/components/schemas/ZooKeeperServerReply'
+          description: The ZooKeeper servers and their states. Empty if the instance uses the embedded store.
       description: An instance's connection to ZooKeeper.
+    ZooKeeperServerReply:
+      required:
+        - address
+        - state
+      type: object
+      properties:
+        address:
+          minLength: 1
+          type: string
+          description: 'The host and port, as in the connect string.'
+        state:
+          minLength: 1
+          type: string
+          description: '`leader`, `follower`, `observer` or `standalone` if the server serves requests; `no-quorum` if it runs but is not part of a quorum; `unreachable` if it does not respond; `unknown` before the first check, or if its response was not understood.'
+      description: 'One ZooKeeper server, as the instance found it at its last check. The instance checks every server about every 5 s.'
   responses:
-    lock-held-or-idempotency-in-progress-or-wrong-kind:
-      description: "- `lock-held`: The lock is held.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
+    lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind:
+      description: "- `lock-held`: The lock is held.\n- `already-ran`: The job has already run.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12712,6 +7801,9 @@ components:
             oneOf:
               - $ref: '#/components/schemas/LockHeldProblem'
               - allOf:
+                  - $ref: '#/components/schemas/AlreadyRanProblem'
+                description: The job has already run.
+              - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
                 description: A request with this idempotency key is in progress.
               - allOf:
@@ -12720,6 +7812,8 @@ components:
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
+            already-ran:
+              $ref: '#/components/examples/already-ran'
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
@@ -12880,24 +7974,13 @@ components:
           examples:
             quota-exceeded:
               $ref: '#/components/examples/quota-exceeded'
-    idempotency-in-progress-or-wrong-kind:
-      description: "- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
+    wrong-kind:
+      description: '- `wrong-kind`: The stored data has an unknown format.'
       content:
         application/problem+json:
           schema:
-            oneOf:
-              - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data has an unknown format.
+            $ref: '#/components/schemas/WrongKindProblem'
           examples:
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-idempotency-in-progress-or-wrong-kind:
@@ -12970,13 +8053,24 @@ components:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    wrong-kind:
-      description: '- `wrong-kind`: The stored data has an unknown format.'
+    idempotency-in-progress-or-wrong-kind:
+      description: "- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
+      headers:
+        Retry-After:
+          description: 'The suggested delay before a retry, in seconds.'
+          schema:
+            type: integer
       content:
         application/problem+json:
           schema:
-            $ref: '#/components/schemas/WrongKindProblem'
+            oneOf:
+              - $ref: '#/components/schemas/IdempotencyInProgressProblem'
+              - allOf:
+                  - $ref: '#/components/schemas/WrongKindProblem'
+                description: The stored data has an unknown format.
           examples:
+            idempotency-in-progress:
+              $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-wrong-kind:
@@ -13225,41 +8319,6 @@ components:
               $ref: '#/components/examples/too-few-members'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind:
-      description: "- `barrier-incomplete`: Not all participants arrived in time.\n- `limit-mismatch`: The limit differs from the one in effect.\n- `name-taken`: The name is used by another principal.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/BarrierIncompleteProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/LimitMismatchProblem'
-                description: The limit differs from the one in effect.
-              - allOf:
-                  - $ref: '#/components/schemas/NameTakenProblem'
-                description: The name is used by another principal.
-              - allOf:
-                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: A request with this idempotency key is in progress.
-              - allOf:
-                  - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data has an unknown format.
-          examples:
-            barrier-incomplete:
-              $ref: '#/components/examples/barrier-incomplete'
-            limit-mismatch:
-              $ref: '#/components/examples/limit-mismatch'
-            name-taken:
-              $ref: '#/components/examples/name-taken'
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress'
-            wrong-kind:
-              $ref: '#/components/examples/wrong-kind'
     not-loaded-or-idempotency-in-progress-or-wrong-kind:
       description: "- `not-loaded`: The value is still being computed.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
@@ -13315,33 +8374,8 @@ components:
               $ref: '#/components/examples/too-many-waiters'
             overloaded:
               $ref: '#/components/examples/overloaded'
-    stale-token-or-idempotency-in-progress-or-wrong-kind:
-      description: "- `stale-token`: The fencing token is stale.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/StaleTokenProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: A request with this idempotency key is in progress.
-              - allOf:
-                  - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data has an unknown format.
-          examples:
-            stale-token:
-              $ref: '#/components/examples/stale-token'
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress'
-            wrong-kind:
-              $ref: '#/components/examples/wrong-kind'
-    counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind:
-      description: "- `counter-out-of-range`: The counter is out of range.\n- `stale-token`: The fencing token is stale.\n- `queue-full`: The queue is full.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
+    counter-out-of-range-or-queue-full-or-idempotency-in-progress-or-wrong-kind:
+      description: "- `counter-out-of-range`: The counter is out of range.\n- `queue-full`: The queue is full.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13352,9 +8386,6 @@ components:
           schema:
             oneOf:
               - $ref: '#/components/schemas/CounterOutOfRangeProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/StaleTokenProblem'
-                description: The fencing token is stale.
               - allOf:
                   - $ref: '#/components/schemas/QueueFullProblem'
                 description: The queue is full.
@@ -13367,82 +8398,12 @@ components:
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
-            stale-token:
-              $ref: '#/components/examples/stale-token'
             queue-full:
               $ref: '#/components/examples/queue-full'
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    feature-disabled-410:
-      description: '- `feature-disabled`: The feature is disabled.'
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/FeatureDisabledProblem'
-          examples:
-            feature-disabled:
-              $ref: '#/components/examples/feature-disabled-410'
-    state-locked:
-      description: '- `state-locked`: The state is locked.'
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/StateLockedProblem'
-          examples:
-            state-locked:
-              $ref: '#/components/examples/state-locked'
-    store-unavailable-or-draining-or-idempotency-in-progress-503-or-authentication-unavailable:
-      description: "- `store-unavailable`: The store is not available.\n- `draining`: The instance is draining.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `authentication-unavailable`: The token cannot be verified now."
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/StoreUnavailableProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/DrainingProblem'
-                description: The instance is draining.
-              - allOf:
-                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: A request with this idempotency key is in progress.
-              - allOf:
-                  - $ref: '#/components/schemas/AuthenticationUnavailableProblem'
-                description: The token cannot be verified now.
-          examples:
-            store-unavailable:
-              $ref: '#/components/examples/store-unavailable'
-            draining:
-              $ref: '#/components/examples/draining'
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress-503'
-            authentication-unavailable:
-              $ref: '#/components/examples/authentication-unavailable'
-    lease-lost-or-feature-disabled-410:
-      description: "- `lease-lost`: The lease is lost.\n- `feature-disabled`: The feature is disabled."
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/LeaseLostProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/FeatureDisabledProblem'
-                description: The feature is disabled.
-          examples:
-            lease-lost:
-              $ref: '#/components/examples/lease-lost'
-            feature-disabled:
-              $ref: '#/components/examples/feature-disabled-410'
     authentication-unavailable:
       description: '- `authentication-unavailable`: The token cannot be verified now.'
       headers:
@@ -13486,6 +8447,219 @@ components:
               $ref: '#/components/examples/store-unavailable'
             draining:
               $ref: '#/components/examples/draining'
+  parameters:
+    name-in-locks:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: report
+    Idempotency-Key:
+      name: Idempotency-Key
+      in: header
+      description: 'A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.'
+      schema:
+        pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+        type: string
+    name-in-counters:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: invoices
+    name-in-queues:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: emails
+    prefix:
+      name: prefix
+      in: query
+      description: List only names that start with this prefix.
+      schema:
+        maxLength: 200
+        pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
+        type: string
+    limit:
+      name: limit
+      in: query
+      description: The maximum number of items to return.
+      schema:
+        maximum: 1000
+        minimum: 1
+        type: integer
+        format: int32
+        default: 100
+    after:
+      name: after
+      in: query
+      description: 'The pagination cursor: the `next` value of the previous page.'
+      schema:
+        maxLength: 200
+        pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
+        type: string
+    delimiter:
+      name: delimiter
+      in: query
+      description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
+      schema:
+        enum:
+          - /
+        type: string
+    consistency:
+      name: consistency
+      in: query
+      description: '`stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader.'
+      schema:
+        enum:
+          - linearizable
+          - stale
+        type: string
+        default: linearizable
+    reason:
+      name: reason
+      in: query
+      description: 'The reason for this action, recorded in the audit log.'
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
+        type: string
+    Last-Event-ID:
+      name: Last-Event-ID
+      in: header
+      description: 'The `id` of the last event that you received, to resume an earlier stream.'
+      schema:
+        type: string
+    leaseId:
+      name: leaseId
+      in: path
+      description: The lease id that was returned when the lease was granted.
+      required: true
+      schema:
+        maxLength: 512
+        minLength: 1
+        pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
+        type: string
+      example: YOUR_LEASE_ID
+    If-None-Match-to-read:
+      name: If-None-Match
+      in: header
+      description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
+      schema:
+        type: string
+    If-Match:
+      name: If-Match
+      in: header
+      description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
+      schema:
+        type: string
+    If-None-Match-to-write:
+      name: If-None-Match
+      in: header
+      description: Set to `*` to apply the change only if the resource does not exist.
+      schema:
+        enum:
+          - '*'
+        type: string
+    messageId:
+      name: messageId
+      in: path
+      description: The message's id.
+      required: true
+      schema:
+        minLength: 1
+        type: string
+      example: 6d0e2c97b1f04a35-7e3a91c4-5-42
+    force:
+      name: force
+      in: query
+      description: Delete even if there are active leases.
+      schema:
+        type: boolean
+        default: false
+    name-in-semaphores:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: licences
+    name-in-elections:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: scheduler
+    name-in-groups:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: workers
+    name-in-configuration:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: app.shop
+    name-in-once:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: prices
+    name-in-rate-limits:
+      name: name
+      in: path
+      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      required: true
+      schema:
+        maxLength: 200
+        minLength: 1
+        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+        type: string
+      example: mail
   examples:
     lock-held:
       summary: The lock is held
@@ -13506,6 +8680,18 @@ components:
             metadata:
               job: '42'
         queueLength: 0
+    already-ran:
+      summary: The job has already run
+      value:
+        type: /problems/already-ran
+        title: The job has already run
+        status: 409
+        detail: '''billing-7'' has already run the job of the lock ''report''. Skip the job.'
+        code: already-ran
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        owner: billing-7
+        fencingToken: 4294967338
+        availableInMs: 17000
     idempotency-in-progress:
       summary: A request with this idempotency key is in progress
       value:
@@ -13847,20 +9033,6 @@ components:
         retryAfterMs: 1000
         present:
           - worker-3
-    barrier-incomplete:
-      summary: Not all participants arrived in time
-      value:
-        type: /problems/barrier-incomplete
-        title: Not all participants arrived in time
-        status: 409
-        detail: Only 2 of 3 participants arrived at the barrier 'start'.
-        code: barrier-incomplete
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
-        arrived:
-          - w-1
-          - w-2
-        parties: 3
     not-loaded:
       summary: The value is still being computed
       value:
@@ -13885,49 +9057,27 @@ components:
         allowed: false
         remaining: 0
         resetMs: 60000
-    stale-token:
-      summary: The fencing token is stale
-      value:
-        type: /problems/stale-token
-        title: The fencing token is stale
-        status: 409
-        detail: 'A higher token, 4294967338, has already passed the fence ''archive''.'
-        code: stale-token
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        highest: 4294967338
-    feature-disabled-410:
-      summary: The feature is disabled
-      value:
-        type: /problems/feature-disabled
-        title: The feature is disabled
-        status: 410
-        detail: The preview feature 'groups' is disabled on this instance by the setting LockService:DisabledFeatures.
-        code: feature-disabled
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-    state-locked:
-      summary: The state is locked
-      value:
-        type: /problems/state-locked
-        title: The state is locked
-        status: 423
-        detail: The lock 'terraform:shop' is held by 'ann@pc'.
-        code: state-locked
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
-        ID: 518e0cf3-3bc1-764e-c5ce-06ba408291d0
-        Who: ann@pc
-        Operation: OperationTypeApply
-        Created: '2026-01-31T09:15:00.000Z'
-    idempotency-in-progress-503:
-      summary: A request with this idempotency key is in progress
-      value:
-        type: /problems/idempotency-in-progress
-        title: A request with this idempotency key is in progress
-        status: 503
-        detail: An earlier request with this idempotency key is still in progress. Retry later to get its result.
-        code: idempotency-in-progress
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
+  headers:
+    Idempotency-Replayed:
+      description: Present and `true` if the response is replayed from an earlier request with the same key.
+      schema:
+        type: string
+    ETag:
+      description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
+      schema:
+        type: string
+    X-Config-Version:
+      description: 'The version number, starting at 1 when the key is created.'
+      schema:
+        type: string
+    RateLimit:
+      description: The remaining tokens (`r`) and the seconds until the limit is fully available (`t`).
+      schema:
+        type: string
+    RateLimit-Policy:
+      description: The quota (`q`) and the window in seconds (`w`).
+      schema:
+        type: string
   securitySchemes:
     key:
       type: http
@@ -13946,28 +9096,18 @@ tags:
   - name: Leases
     description: 'Renew, release, inspect and watch leases of any kind.'
   - name: Semaphores
-    description: Counting semaphores and pools of named resources.
+    description: Counting semaphores with leases.
   - name: Elections
     description: Leader election.
   - name: Groups
     description: '**Preview: may change in a minor release.** Group membership and partition assignment.'
-  - name: Barriers
-    description: '**Preview: may change in a minor release.** Barriers at which a fixed number of participants wait for each other.'
   - name: Configuration
     description: '**Preview: may change in a minor release.** A versioned key-value store with compare-and-set and watches.'
   - name: Once
     description: '**Preview: may change in a minor release.** Single-flight values that prevent cache stampedes: one client computes a value while the others wait for it.'
   - name: Rate limits
-    description: '**Preview: may change in a minor release.** Sliding windows, token buckets and calendar quotas across all instances.'
-  - name: Fences
-    description: '**Preview: may change in a minor release.** Fencing token checks for resources that cannot store the highest token themselves.'
-  - name: Schedules
-    description: '**Preview: may change in a minor release.** Enqueue a message on a cron schedule or at an interval.'
+    description: '**Preview: may change in a minor release.** Sliding windows and token buckets across all instances.'
   - name: Transactions
     description: '**Preview: may change in a minor release.** Atomic, conditional changes across several resources.'
-  - name: Terraform
-    description: '**Preview: may change in a minor release.** An HTTP state backend with locking for Terraform and OpenTofu.'
-  - name: Dapr
-    description: '**Preview: may change in a minor release.** A lock API compatible with Dapr''s distributed lock building block.'
   - name: Service
     description: 'Instance status, health probes and diagnostics.'

@@ -175,8 +175,5 @@ internal static class IdempotencyKeyExtensions
     /// Accepts an idempotency key on an endpoint that only renews or ends a lease, so that a client can send a key with every write.
     /// </summary>
     internal static RouteHandlerBuilder IgnoringIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(
-            new TakesIdempotencyKey(),
-            s_parameter
-        );
+        endpoint.WithMetadata(new TakesIdempotencyKey(), s_parameter);
 }
