@@ -28,7 +28,7 @@ internal static class QueueExamples
             ["ackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"] }""",
             ["nackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "delayMs": 5000, "reason": "no such address" }""",
             ["setQueue"] = """{ "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000 }""",
-            ["redriveMessages"] = "{}",
+            ["redriveMessages"] = $$"""{ "messageIds": ["{{Message}}"] }""",
             ["purgeMessages"] = """{ "state": "dead" }""",
             ["changeMessage"] = """{ "delayMs": 0 }""",
             ["extendMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "leaseMs": 600000 }""",
