@@ -187,7 +187,7 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
                 report.Warn($"{server} does not report its tick time. Add conf to its 4lw.commands.whitelist.");
             }
 
-            CheckHeap(server, NumberIn(await AskAsync("envi"), "os.memory.max"));
+            CheckHeap(server, ZooKeeperWarnings.HeapIn(await AskAsync("envi")));
         }
         catch (IOException e)
         {
@@ -199,11 +199,11 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
 
     private void CheckVersion(ServerName server, string answer)
     {
-        Version? version = OldZooKeeperWarning.VersionIn(answer);
+        Version? version = ZooKeeperWarnings.VersionIn(answer);
         report.Check(
-            version >= OldZooKeeperWarning.Safe,
+            version >= ZooKeeperWarnings.Safe,
             version is null ? $"{server} does not report its version: it may have no quorum." : $"{server} is version {version}.",
-            $"Before {OldZooKeeperWarning.Safe}, ZooKeeper can lose acknowledged writes (ZOOKEEPER-4394, 4409, 4712, 4925), and two "
+            $"Before {ZooKeeperWarnings.Safe}, ZooKeeper can lose acknowledged writes (ZOOKEEPER-4394, 4409, 4712, 4925), and two "
                 + "clients can then hold the same lock."
         );
         if (answer.Contains("Mode: standalone", StringComparison.Ordinal))
@@ -214,8 +214,7 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
 
     private void CheckHeap(ServerName server, long? megabytes) =>
         report.Check(
-            // Some Java garbage collectors report up to a ninth less than the configured heap.
-            megabytes >= options.ZooKeeperMegabytes * 7 / 8,
+            megabytes is { } heap && ZooKeeperWarnings.IsLargeEnough(heap, options.ZooKeeperMegabytes),
             megabytes is null ? $"{server} does not report its heap size." : $"{server} has a heap of {megabytes} MiB.",
             megabytes is null
                 ? "Add envi to its 4lw.commands.whitelist."
@@ -228,7 +227,7 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             answer
                 .Split('\n')
                 .FirstOrDefault(line => line.StartsWith($"{name}=", StringComparison.Ordinal))
-                ?[(name.Length + 1)..].TrimEnd('\r', 'M', 'B'),
+                ?[(name.Length + 1)..].TrimEnd('\r'),
             CultureInfo.InvariantCulture,
             out long number
         )

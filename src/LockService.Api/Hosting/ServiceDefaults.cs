@@ -156,7 +156,7 @@ internal static class ServiceDefaults
             queueTime: TimeSpan.FromMilliseconds(services.GetOptions<StoreOptions>().StoreDeadlineMs) / 2
         ));
         builder.Services.AddHostedService(services => services.GetRequiredService<CoordinationHost>());
-        builder.Services.AddHostedService(OldZooKeeperWarning.Create);
+        builder.Services.AddHostedService(ZooKeeperWarnings.Create);
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         if (SystemdWatchdog.Timeout is not null)
         {

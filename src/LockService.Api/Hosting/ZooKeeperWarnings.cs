@@ -1,19 +1,21 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using LockService.ZooKeeper;
 
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Logs a warning at start-up for each ZooKeeper server older than 3.9.4, because those versions can lose acknowledged writes
-/// (ZOOKEEPER-4394, 4409, 4712 and 4925). It sends the <c>srvr</c> command, which is enabled by default. The check runs in the background
-/// and ignores servers that do not respond.
+/// Logs a warning at start-up for each ZooKeeper server that puts the data at risk. A version before 3.9.4 can lose acknowledged writes
+/// (ZOOKEEPER-4394, 4409, 4712 and 4925), and a heap below <c>ZooKeeperMegabytes</c> fills up before the quotas reject anything. The check
+/// runs in the background. It sends the commands <c>srvr</c> and <c>envi</c>, and ignores servers that do not respond or do not allow them.
 /// </summary>
-internal sealed partial class OldZooKeeperWarning(
+internal sealed partial class ZooKeeperWarnings(
     IReadOnlyList<ServerName> servers,
     TlsOptions? tls,
+    int expectedMegabytes,
     Task connected,
     TimeProvider clock,
-    ILogger<OldZooKeeperWarning> log
+    ILogger<ZooKeeperWarnings> log
 ) : BackgroundService
 {
     internal static readonly Version Safe = new(3, 9, 4);
@@ -21,18 +23,26 @@ internal sealed partial class OldZooKeeperWarning(
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Creates the check for the configured servers. With the embedded store it does nothing.</summary>
-    internal static OldZooKeeperWarning Create(IServiceProvider services) =>
+    internal static ZooKeeperWarnings Create(IServiceProvider services) =>
         new(
             services.GetOptions<StoreOptions>().ZooKeeper is { } servers ? ConnectString.Parse(servers).Servers : [],
             services.GetCoordinationOptions().Tls,
+            services.GetCoordinationOptions().ZooKeeperMegabytes,
             services.GetRequiredService<CoordinationHost>().Coordination.Layout,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILogger<OldZooKeeperWarning>>()
+            services.GetRequiredService<ILogger<ZooKeeperWarnings>>()
         );
 
     /// <summary>Parses the version from a response to <c>srvr</c>, or returns null if it has none.</summary>
     internal static Version? VersionIn(string answer) =>
         ServerVersion().Match(answer) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
+
+    /// <summary>Parses the heap size in MiB from a response to <c>envi</c>, or returns null if it has none.</summary>
+    internal static long? HeapIn(string answer) =>
+        MaxMemory().Match(answer) is { Success: true } match ? long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Whether a reported heap matches the setting. Some Java garbage collectors report up to a ninth less than <c>-Xmx</c>.</summary>
+    internal static bool IsLargeEnough(long heapMegabytes, int expectedMegabytes) => heapMegabytes >= expectedMegabytes * 7 / 8;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -51,6 +61,11 @@ internal sealed partial class OldZooKeeperWarning(
             {
                 Log.CanLose(log, server, version);
             }
+
+            if (HeapIn(await FourLetterWord.AskAsync(server, "envi", tls, ends.Token)) is { } heap && !IsLargeEnough(heap, expectedMegabytes))
+            {
+                Log.SmallHeap(log, server, heap, expectedMegabytes);
+            }
         }
         catch (IOException)
         {
@@ -61,6 +76,9 @@ internal sealed partial class OldZooKeeperWarning(
     [GeneratedRegex(@"^Zookeeper version: (\d{1,9}\.\d{1,9}\.\d{1,9})\b")]
     private static partial Regex ServerVersion();
 
+    [GeneratedRegex(@"^os\.memory\.max=([0-9]{1,15})MB", RegexOptions.Multiline)]
+    private static partial Regex MaxMemory();
+
     private static partial class Log
     {
         [LoggerMessage(
@@ -70,5 +88,13 @@ internal sealed partial class OldZooKeeperWarning(
                 + "clients can then hold the same lock. See docs/concepts/guarantees.md"
         )]
         internal static partial void CanLose(ILogger log, ServerName server, Version version);
+
+        [LoggerMessage(
+            2,
+            LogLevel.Warning,
+            "ZooKeeper at {Server} has a heap of {Heap} MiB, but LockService:ZooKeeperMegabytes is {Setting}. Clients may store more than "
+                + "the server can hold, and it then crashes. Lower the setting, or raise the server's -Xmx"
+        )]
+        internal static partial void SmallHeap(ILogger log, ServerName server, long heap, int setting);
     }
 }
