@@ -61,7 +61,8 @@ internal static class CounterEndpoints
     /// <remarks>
     /// Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers
     /// from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with
-    /// `counter-out-of-range` and the counter is unchanged.
+    /// `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the
+    /// first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
     /// </remarks>
     private static async Task<Results<Ok<IncrementReply>, CounterOutOfRange>> IncrementAsync(
         Command<IncrementRequest> command,
@@ -76,12 +77,13 @@ internal static class CounterEndpoints
             Min = body.Min,
             Max = body.Max,
             Initial = body.Initial,
+            Ttl = CounterTranslation.ToTtl(body.TtlMs),
             Key = key,
         };
         IncrementResult result = await counters.IncrementAsync(name, options, cancellationToken);
         return result.InRange
-            ? TypedResults.Ok(new IncrementReply(name, result.Value, result.Previous))
-            : CounterOutOfRange.WhenChanged(name, result.Value);
+            ? TypedResults.Ok(new IncrementReply(name, result.Value, result.Previous, result.ExpiresIn?.ToMilliseconds()))
+            : CounterOutOfRange.WhenChanged(name, result.Value, result.ExpiresIn);
     }
 
     /// <summary>Get a counter, or wait for a value</summary>
@@ -89,7 +91,7 @@ internal static class CounterEndpoints
     /// The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for
     /// the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be
     /// missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change
-    /// and otherwise returns 304.
+    /// and otherwise returns 304. An expired counter does not exist.
     /// </remarks>
     private static async Task<Results<Tagged<Ok<CounterReply>>, NotModified, CounterNotFound, CounterOutOfRange>> GetAsync(
         NameInPath path,
@@ -114,7 +116,7 @@ internal static class CounterEndpoints
 
         if (counter.Value < query.AtLeast || counter.Value > query.AtMost)
         {
-            return CounterOutOfRange.WhenRead(path.Name, counter.Value);
+            return CounterOutOfRange.WhenRead(path.Name, counter.Value, counter.ExpiresIn);
         }
 
         return NotModified.IfKnown(known, counter.Version) is { } unchanged ? unchanged : Tagged(counter);
@@ -122,8 +124,9 @@ internal static class CounterEndpoints
 
     /// <summary>Set a counter</summary>
     /// <remarks>
-    /// Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter's `ETag` in `If-Match`.
-    /// `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.
+    /// Sets the value and the TTL, and creates the counter if it does not exist. Without `ttlMs`, the counter no longer expires. For
+    /// compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that
+    /// it does not.
     /// </remarks>
     private static async Task<Results<Tagged<Ok<CounterReply>>, CounterChanged>> SetAsync(
         Command<SetCounterRequest> command,
@@ -137,7 +140,8 @@ internal static class CounterEndpoints
             command.Body.Value!.Value,
             conditions.ToCondition(),
             command.Key,
-            cancellationToken
+            cancellationToken,
+            CounterTranslation.ToTtl(command.Body.TtlMs)
         );
         return counter is null ? new CounterChanged(command.Name) : Tagged(counter);
     }

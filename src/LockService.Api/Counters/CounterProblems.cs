@@ -1,4 +1,5 @@
 using System.Reflection;
+using LockService.Api.Http;
 using LockService.Api.Problems;
 using LockService.Contracts.Counters;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -37,17 +38,17 @@ internal sealed class CounterChanged(string name)
     );
 
 /// <summary>409: the counter is, or would be, outside the requested range or the range of a 64-bit integer.</summary>
-internal sealed class CounterOutOfRange(string sentence, long value)
-    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value }),
+internal sealed class CounterOutOfRange(string sentence, long value, TimeSpan? expiresIn)
+    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value, ExpiresInMs = expiresIn?.ToMilliseconds() }),
         IEndpointMetadataProvider
 {
     /// <summary>The error for a rejected increment.</summary>
-    internal static CounterOutOfRange WhenChanged(string name, long value) =>
-        new($"The result would be out of range. The counter '{name}' remains at {value}.", value);
+    internal static CounterOutOfRange WhenChanged(string name, long value, TimeSpan? expiresIn) =>
+        new($"The result would be out of range. The counter '{name}' remains at {value}.", value, expiresIn);
 
     /// <summary>The error for a read whose range condition was not met in time.</summary>
-    internal static CounterOutOfRange WhenRead(string name, long value) =>
-        new($"The counter '{name}' is {value}, which is outside the requested range.", value) { RetryAfter = TimeSpan.FromSeconds(1) };
+    internal static CounterOutOfRange WhenRead(string name, long value, TimeSpan? expiresIn) =>
+        new($"The counter '{name}' is {value}, which is outside the requested range.", value, expiresIn) { RetryAfter = TimeSpan.FromSeconds(1) };
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(CounterProblems.OutOfRange));

@@ -1,11 +1,14 @@
+using LockService.Api.Http;
 using LockService.Contracts.Counters;
 using LockService.Recipes.Counters;
 
 namespace LockService.Api.Counters;
 
-/// <summary>Maps the recipes' counter types to the API's response types.</summary>
+/// <summary>Maps between the recipes' counter types and those of the API.</summary>
 internal static class CounterTranslation
 {
     internal static CounterReply ToReply(this CounterState counter) =>
-        new(counter.Name, counter.Value, counter.Version, counter.ModifiedAt);
+        new(counter.Name, counter.Value, counter.Version, counter.ModifiedAt, counter.ExpiresIn?.ToMilliseconds());
+
+    internal static TimeSpan? ToTtl(long? ttlMs) => ttlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
 }

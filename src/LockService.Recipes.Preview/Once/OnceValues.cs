@@ -38,7 +38,7 @@ internal sealed class OnceValues
         _sharedClock = sharedClock;
         _feeds = feeds;
         Documents = directories.GetOrAdd(ValueKind.Instance);
-        quotas.RegisterCleanup(Documents.Path, Documents.RemoveObsoleteAsync);
+        quotas.RegisterCleanup(Documents.Path, Documents.ReclaimAsync);
     }
 
     internal DocumentDirectory<ComputedValue?, CounterOutcome> Documents { get; }

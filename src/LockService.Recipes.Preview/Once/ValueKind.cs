@@ -12,7 +12,7 @@ internal static class ValueKind
     internal static DocumentKind<ComputedValue?, CounterOutcome> Instance { get; } =
         new("once-values", Read, Write, CounterOutcomeJson.Default.CounterOutcome)
         {
-            IsObsolete = static (value, now, _) => value!.IsStale(now),
+            IsObsolete = static (value, now) => value!.IsStale(now),
             ReadAtOnce = 20,
         };
 

@@ -26,7 +26,7 @@ internal static class RateLimitKind
         new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome)
         {
             Policy = new PlainPolicy<RateLimit?>(QuotaClass.Existing),
-            IsObsolete = static (limit, now, _) => limit!.IsExpired(now),
+            IsObsolete = static (limit, now) => limit!.IsExpired(now),
         };
 
     private static RateLimit? Read(ReadOnlyMemory<byte> data)

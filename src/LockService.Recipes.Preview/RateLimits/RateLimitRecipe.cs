@@ -49,7 +49,7 @@ internal sealed class RateLimitRecipe
         _documents = directories.GetOrAdd(RateLimitKind.Instance);
         _waits = waits;
         _sharedClock = sharedClock;
-        quotas.RegisterCleanup(_documents.Path, _documents.RemoveObsoleteAsync);
+        quotas.RegisterCleanup(_documents.Path, _documents.ReclaimAsync);
     }
 
     /// <summary>Takes tokens from a limit, waiting up to <see cref="TakeOptions.Wait"/> for them.</summary>

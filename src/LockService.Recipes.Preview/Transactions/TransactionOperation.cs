@@ -43,11 +43,14 @@ public abstract record TransactionOperation
     /// <summary>The approximate number of bytes that the operation writes.</summary>
     internal virtual long Bytes => 0;
 
+    /// <summary>Whether the operation records a time on the shared clock.</summary>
+    internal bool NeedsSharedClock => this is Enqueue or Increment { Options.Ttl: not null } or SetCounter { Ttl: not null };
+
     /// <summary>See <see cref="CounterRecipe.IncrementAsync"/>.</summary>
     public sealed record Increment(string Name, IncrementOptions Options) : TransactionOperation;
 
     /// <summary>See <see cref="CounterRecipe.SetAsync"/>.</summary>
-    public sealed record SetCounter(string Name, long Value) : TransactionOperation;
+    public sealed record SetCounter(string Name, long Value, TimeSpan? Ttl = null) : TransactionOperation;
 
     /// <summary>See <see cref="QueueRecipe.EnqueueAsync"/>.</summary>
     public sealed record Enqueue(string Queue, IReadOnlyList<NewMessage> Messages) : TransactionOperation
@@ -137,6 +140,9 @@ public sealed record OperationResult
 
     /// <summary>The value of a counter before an increment.</summary>
     public long? Previous { get; init; }
+
+    /// <summary>The time until a counter expires.</summary>
+    public TimeSpan? ExpiresIn { get; init; }
 
     /// <summary>The ids of the enqueued messages.</summary>
     public IReadOnlyList<string>? MessageIds { get; init; }

@@ -8,6 +8,7 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Queues.Deliveries;
 using LockService.Recipes.Queues.Enqueueing;
 using LockService.Store.Documents;
+using LockService.Store.Instances;
 using LockService.Store.Transactions;
 
 namespace LockService.Recipes.Preview.Transactions;
@@ -16,7 +17,7 @@ namespace LockService.Recipes.Preview.Transactions;
 /// Maps the conditions and operations of one transaction to its participants. A <see cref="TransactionParticipant"/> reads one resource and
 /// collects the transaction's changes to it, so all operations on the same resource share a participant.
 /// </summary>
-internal sealed class TransactionParts(string root)
+internal sealed class TransactionParts(string root, SharedClock sharedClock)
 {
     private readonly Dictionary<(PartKind Kind, string Name), TransactionParticipant> _parts = [];
     private readonly Dictionary<TransactionOperation.Enqueue, PendingEnqueue> _enqueues = new(ReferenceEqualityComparer.Instance);
@@ -42,7 +43,7 @@ internal sealed class TransactionParts(string root)
         condition switch
         {
             TransactionCondition.Lease(var leaseId) => Holder(leaseId)?.IsHeld() == true,
-            TransactionCondition.Counter counter => Counter(counter.Name).Read().Content is { } value
+            TransactionCondition.Counter counter => Counter(counter.Name).Read().Content?.Value is { } value
                 && value >= counter.AtLeast
                 && value <= counter.AtMost,
             TransactionCondition.Config config => HasTag(Config(config.Key).Read(), config.Tag),
@@ -55,16 +56,17 @@ internal sealed class TransactionParts(string root)
         switch (operation)
         {
             case TransactionOperation.Increment increment:
-                Decision<long?, CounterOutcome> sum = Counter(increment.Name).Apply(increment.Options.ApplyTo);
+                Decision<StoredCounter?, CounterOutcome> sum = Counter(increment.Name).Apply(counter => increment.Options.ApplyTo(counter, sharedClock.Latest));
                 return new OperationResult
                 {
                     Rejection = sum.IsEffective ? default : OperationRejection.OutOfRange,
                     Value = sum.Outcome.Value,
                     Previous = sum.Outcome.Previous,
+                    ExpiresIn = sum.Outcome.ExpiresIn,
                 };
             case TransactionOperation.SetCounter set:
-                Counter(set.Name).Apply(_ => new(true, set.Value, default));
-                return new OperationResult { Value = set.Value };
+                Counter(set.Name).Apply(_ => new(true, StoredCounter.New(set.Value, set.Ttl, sharedClock.Latest), default));
+                return new OperationResult { Value = set.Value, ExpiresIn = set.Ttl };
             case TransactionOperation.Enqueue enqueue:
                 PendingEnqueue call = _enqueues[enqueue];
                 return Enqueues(enqueue.Queue).TryEnqueue(call)
@@ -141,10 +143,11 @@ internal sealed class TransactionParts(string root)
 
         if (kind == ReadKind.Counter)
         {
-            DocumentNode<long?> counter = Counter(name).Read();
+            DocumentNode<StoredCounter?> counter = Counter(name).Read();
             return new OperationResult
             {
-                Value = counter.Content,
+                Value = counter.Content?.Value,
+                ExpiresIn = counter.Content?.ExpiresIn(sharedClock.Now),
                 Version = counter.Zxid ?? 0,
                 ModifiedAt = DateTimeOffset.FromUnixTimeMilliseconds(counter.ModifiedAtMs),
             };
@@ -165,8 +168,8 @@ internal sealed class TransactionParts(string root)
     private static bool HasTag(DocumentNode<ConfigKey?> key, long? tag) =>
         tag is null ? key.Content is null : key.Content is not null && key.Zxid == tag;
 
-    private DocumentParticipant<long?, CounterOutcome> Counter(string name) =>
-        (DocumentParticipant<long?, CounterOutcome>)_parts[(PartKind.Counter, name)];
+    private DocumentParticipant<StoredCounter?, CounterOutcome> Counter(string name) =>
+        (DocumentParticipant<StoredCounter?, CounterOutcome>)_parts[(PartKind.Counter, name)];
 
     private ConfigParticipant Config(string name) => (ConfigParticipant)_parts[(PartKind.Config, name)];
 

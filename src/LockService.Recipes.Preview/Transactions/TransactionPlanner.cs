@@ -3,6 +3,7 @@ using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Queues;
 using LockService.Store;
+using LockService.Store.Instances;
 
 namespace LockService.Recipes.Preview.Transactions;
 
@@ -10,6 +11,7 @@ namespace LockService.Recipes.Preview.Transactions;
 internal sealed class TransactionPlanner(
     LeasePlanner leases,
     CounterRecipe counters,
+    SharedClock sharedClock,
     ConfigStore keys,
     QueueRecipe queues,
     CoordinationOptions options
@@ -18,7 +20,7 @@ internal sealed class TransactionPlanner(
     /// <summary>Plans a transaction. <paramref name="operations"/> must contain the operations of both branches.</summary>
     internal TransactionParts Plan(IReadOnlyList<TransactionCondition> conditions, IReadOnlyList<TransactionOperation> operations)
     {
-        var parts = new TransactionParts(options.Root);
+        var parts = new TransactionParts(options.Root, sharedClock);
         leases.AddReleases(parts, operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId));
         foreach (TransactionOperation operation in operations)
         {

@@ -77,7 +77,7 @@ internal sealed class TransactionRecipe(
         ArgumentNullException.ThrowIfNull(otherwise);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Math.Max(conditions.Count, Math.Max(then.Count, otherwise.Count)), MaxOperations);
         TransactionOperation[] all = [.. then, .. otherwise];
-        if (Array.Exists(all, operation => operation is TransactionOperation.Enqueue))
+        if (Array.Exists(all, operation => operation.NeedsSharedClock))
         {
             await sharedClock.KnownAsync(cancellationToken);
         }

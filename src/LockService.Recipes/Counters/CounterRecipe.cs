@@ -1,6 +1,8 @@
 using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Feeds;
+using LockService.Store.Instances;
+using LockService.Store.Quotas;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 
@@ -13,7 +15,7 @@ namespace LockService.Recipes.Counters;
 /// Znode layout:
 /// <code>
 /// &lt;root&gt;/counters          persistent; data = "counters"
-/// &lt;root&gt;/counters/&lt;name&gt;   persistent; data = the value as decimal text; no data = deleted
+/// &lt;root&gt;/counters/&lt;name&gt;   persistent; data = the value, and its expiry if it has a TTL; no data = deleted
 /// </code>
 /// <list type="number">
 /// <item>Take the counter's value and znode version from the cache or from ZooKeeper.</item>
@@ -22,20 +24,26 @@ namespace LockService.Recipes.Counters;
 /// </list>
 /// <para>Source: Curator's <c>DistributedAtomicLong</c>, in the data format of kazoo's <c>Counter</c>. Callers may observe gaps in the
 /// values, because an increment can be applied after its caller has stopped waiting.</para>
+/// <para>A TTL runs on the <see cref="SharedClock"/>, so it stands still while no instance is connected to ZooKeeper. Each instance judges
+/// the expiry by its own reading of that clock (see <see cref="CounterKind"/>).</para>
 /// </remarks>
 internal sealed class CounterRecipe
 {
     /// <summary>The maximum page size of a list.</summary>
     public const int MaxPage = ListPage.MaxLimit;
 
-    private readonly DocumentDirectory<long?, CounterOutcome> _documents;
+    private static readonly TimeSpan s_maxTtl = TimeSpan.FromDays(400);
 
+    private readonly DocumentDirectory<StoredCounter?, CounterOutcome> _documents;
     private readonly FeedRegistry<DocumentEvent> _feeds;
+    private readonly SharedClock _sharedClock;
 
-    public CounterRecipe(DocumentDirectories directories, FeedRegistry<DocumentEvent> feeds)
+    public CounterRecipe(DocumentDirectories directories, FeedRegistry<DocumentEvent> feeds, SharedClock sharedClock, StoreQuotas quotas)
     {
-        _documents = directories.GetOrAdd(CounterKind.Counters);
+        _documents = directories.GetOrAdd(CounterKind.Create(sharedClock));
         _feeds = feeds;
+        _sharedClock = sharedClock;
+        quotas.RegisterCleanup(_documents.Path, ReclaimAsync);
     }
 
     /// <summary>
@@ -49,14 +57,16 @@ internal sealed class CounterRecipe
     /// The idempotency key was used for a different request. Nothing was changed.
     /// </exception>
     /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
-    public Task<IncrementResult> IncrementAsync(string name, IncrementOptions options, CancellationToken cancellationToken)
+    public async Task<IncrementResult> IncrementAsync(string name, IncrementOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return _documents.ChangeAsync(
+        await PrepareTtlAsync(options.Ttl, cancellationToken);
+        return await _documents.ChangeAsync(
             name,
-            options.ApplyTo,
+            counter => options.ApplyTo(counter, _sharedClock.Latest),
             endsWrite: false,
-            result => new IncrementResult(result.Outcome.Value!.Value, result.Outcome.Previous!.Value, result.IsEffective),
+            static result =>
+                new IncrementResult(result.Outcome.Value!.Value, result.Outcome.Previous!.Value, result.IsEffective, result.Outcome.ExpiresIn),
             options.Key,
             cancellationToken
         );
@@ -68,25 +78,28 @@ internal sealed class CounterRecipe
     /// <param name="condition">The precondition for the change.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <param name="ttl">The time after which the counter expires, 1 ms to 400 days; null for never. It replaces the previous TTL.</param>
     /// <returns>The new state; null if the condition did not hold and nothing was changed.</returns>
     /// <inheritdoc cref="IncrementAsync" path="/exception"/>
-    public Task<CounterState?> SetAsync(
+    public async Task<CounterState?> SetAsync(
         string name,
         long value,
         StateCondition condition,
         KeyedRequest? key,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        TimeSpan? ttl = null
     )
     {
         ArgumentNullException.ThrowIfNull(condition);
-        return condition.IsNone ? _documents.ReplacingUnreadableAsync(name, Set) : Set();
+        await PrepareTtlAsync(ttl, cancellationToken);
+        return await (condition.IsNone ? _documents.ReplacingUnreadableAsync(name, Set) : Set());
 
         Task<CounterState?> Set() =>
             _documents.ChangeAsync(
                 name,
-                counter => new(condition.HoldsFor(counter), value, new CounterOutcome(value, null)),
+                counter => new(condition.HoldsFor(counter), StoredCounter.New(value, ttl, _sharedClock.Latest), new CounterOutcome(value, null, ttl)),
                 endsWrite: true,
-                result => result.IsEffective ? StateOf(name, result.Outcome.Value!.Value, result.Zxid, result.WrittenAtMs) : null,
+                result => result.IsEffective ? StateOf(name, result) : null,
                 key,
                 cancellationToken
             );
@@ -106,7 +119,7 @@ internal sealed class CounterRecipe
         Task<RemoveResult> Remove() =>
             _documents.ChangeAsync(
                 name,
-                counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content)),
+                counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content?.Value)),
                 endsWrite: true,
                 result =>
                     result switch
@@ -121,13 +134,13 @@ internal sealed class CounterRecipe
     }
 
     /// <summary>Reads a counter. Linearizable.</summary>
-    /// <returns>Null if it does not exist.</returns>
+    /// <returns>Null if it does not exist or has expired.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
     public async Task<CounterState?> GetAsync(string name, CancellationToken cancellationToken)
     {
-        DocumentNode<long?> counter = await _documents.GetAsync(name, cancellationToken);
-        return counter.Content is null ? null : StateOf(name, counter);
+        DocumentNode<StoredCounter?> counter = await _documents.GetAsync(name, cancellationToken);
+        return counter.Content is null || counter.Content.IsExpired(_sharedClock.Now) ? null : StateOf(name, counter);
     }
 
     /// <summary>
@@ -138,7 +151,7 @@ internal sealed class CounterRecipe
     /// <param name="atMost">The upper bound of the range, inclusive.</param>
     /// <param name="known">
     /// The versions that the caller already has; null for none. If there are any, the caller has seen the counter exist, so its deletion
-    /// counts as a change and ends the wait too.
+    /// or expiry counts as a change and ends the wait too.
     /// </param>
     /// <param name="wait">The timeout.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
@@ -164,7 +177,8 @@ internal sealed class CounterRecipe
                     ? known is { Count: > 0 }
                     : counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true,
             wait,
-            cancellationToken
+            cancellationToken,
+            changesIn: static counter => counter?.ExpiresIn
         );
 
     /// <summary>Lists counters sorted by name. The page reflects every change that was acknowledged before the call.</summary>
@@ -181,16 +195,38 @@ internal sealed class CounterRecipe
     }
 
     /// <summary>Creates the participant through which a multi-resource transaction reads and changes this resource.</summary>
-    internal DocumentParticipant<long?, CounterOutcome> Enlist(string name) => _documents.Enlist(name);
+    internal DocumentParticipant<StoredCounter?, CounterOutcome> Enlist(string name) => _documents.Enlist(name);
 
     /// <summary>Removes the znodes that are no longer needed.</summary>
     internal Task SweepAsync(CancellationToken cancellationToken) => _documents.SweepAsync(cancellationToken);
 
-    private static CounterState StateOf(string name, DocumentNode<long?> counter) =>
-        StateOf(name, counter.Content!.Value, counter.Zxid!.Value, counter.ModifiedAtMs);
+    /// <summary>Removes the znodes of all deleted and expired counters at once. The quotas call this when names are short.</summary>
+    internal Task ReclaimAsync(CancellationToken cancellationToken) => _documents.ReclaimAsync(cancellationToken);
 
-    private static CounterState StateOf(string name, long value, long zxid, long modifiedAtMs) =>
-        new(name, value, zxid, DateTimeOffset.FromUnixTimeMilliseconds(modifiedAtMs));
+    /// <summary>Validates a TTL, and waits until this instance can start one. A counter without a TTL never depends on the clock.</summary>
+    private Task PrepareTtlAsync(TimeSpan? ttl, CancellationToken cancellationToken)
+    {
+        if (ttl is not { } time)
+        {
+            return Task.CompletedTask;
+        }
+
+        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.FromMilliseconds(1), nameof(ttl));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(time, s_maxTtl, nameof(ttl));
+        return _sharedClock.KnownAsync(cancellationToken);
+    }
+
+    private CounterState StateOf(string name, DocumentNode<StoredCounter?> counter) =>
+        new(
+            name,
+            counter.Content!.Value,
+            counter.Zxid!.Value,
+            DateTimeOffset.FromUnixTimeMilliseconds(counter.ModifiedAtMs),
+            counter.Content.ExpiresIn(_sharedClock.Now)
+        );
+
+    private static CounterState StateOf(string name, DocumentResult<CounterOutcome> set) =>
+        new(name, set.Outcome.Value!.Value, set.Zxid, DateTimeOffset.FromUnixTimeMilliseconds(set.WrittenAtMs), set.Outcome.ExpiresIn);
 }
 
 /// <summary>The parameters of an increment.</summary>
@@ -208,16 +244,24 @@ public sealed record IncrementOptions
     /// <summary>The starting value if the counter does not exist. Default 0, with the full 64-bit range.</summary>
     public long Initial { get; init; }
 
+    /// <summary>The time after which the counter expires, if this increment creates it. Default never, range 1 ms to 400 days.</summary>
+    public TimeSpan? Ttl { get; init; }
+
     /// <summary>The idempotency key. Default none.</summary>
     public KeyedRequest? Key { get; init; }
 
-    internal Decision<long?, CounterOutcome> ApplyTo(DocumentNode<long?> counter)
+    /// <summary>Decides the increment at the time <paramref name="now"/> on the shared clock.</summary>
+    internal Decision<StoredCounter?, CounterOutcome> ApplyTo(DocumentNode<StoredCounter?> counter, long now)
     {
-        long previous = counter.Content ?? Initial;
-        Int128 sum = (Int128)previous + By;
-        bool inRange = sum >= Min && sum <= Max;
-        long value = inRange ? (long)sum : previous;
-        return new(inRange, value, new CounterOutcome(value, previous));
+        StoredCounter before = counter.Content ?? StoredCounter.New(Initial, Ttl, now);
+        Int128 sum = (Int128)before.Value + By;
+        if (sum < Min || sum > Max)
+        {
+            return new(false, counter.Content, new CounterOutcome(before.Value, before.Value, counter.Content?.ExpiresIn(now)));
+        }
+
+        StoredCounter after = before with { Value = (long)sum };
+        return new(true, after, new CounterOutcome(after.Value, before.Value, after.ExpiresIn(now)));
     }
 }
 
@@ -225,11 +269,13 @@ public sealed record IncrementOptions
 /// <param name="Value">The new value, or the unchanged value if the increment was rejected.</param>
 /// <param name="Previous">The value before the increment; equal to <paramref name="Value"/> if the increment was rejected.</param>
 /// <param name="InRange">False if the result would have been outside the bounds or 64 bits; nothing was changed then.</param>
-public readonly record struct IncrementResult(long Value, long Previous, bool InRange);
+/// <param name="ExpiresIn">The time until the counter expires; null if it has no TTL.</param>
+public readonly record struct IncrementResult(long Value, long Previous, bool InRange, TimeSpan? ExpiresIn = null);
 
 /// <summary>A counter.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Value">Its value.</param>
 /// <param name="Version">The zxid of the last change. It increases even across deletion and re-creation.</param>
 /// <param name="ModifiedAt">The time of the last change on ZooKeeper's wall clock. Informational only.</param>
-public sealed record CounterState(string Name, long Value, long Version, DateTimeOffset ModifiedAt);
+/// <param name="ExpiresIn">The time until the counter expires; null if it has no TTL.</param>
+public sealed record CounterState(string Name, long Value, long Version, DateTimeOffset ModifiedAt, TimeSpan? ExpiresIn);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
-using LockService.Store.Sweeping;
 using LockService.ZooKeeper;
 
 namespace LockService.Store.Documents;
@@ -19,56 +18,17 @@ internal sealed class DocumentCleanup(
 )
 {
     private readonly ConcurrentDictionary<string, Tombstones> _tombstones = new();
-    private readonly ConcurrentDictionary<string, SweepPace> _obsoletePaces = new();
 
     /// <summary>Deletes the documents that have expired, and the <see cref="Tombstones"/> that are no longer needed.</summary>
-    internal async Task SweepAsync<T, TOutcome>(DocumentKind<T, TOutcome> kind, CancellationToken cancellationToken)
-    {
-        await RemoveObsoleteAsync(kind, cancellationToken);
-        await _tombstones.GetOrAdd(kind.Name, _ => NewTombstones(kind)).SweepAsync(cancellationToken);
-    }
+    internal Task SweepAsync<T, TOutcome>(DocumentKind<T, TOutcome> kind, CancellationToken cancellationToken) =>
+        _tombstones.GetOrAdd(kind.Name, _ => NewTombstones(kind, Tombstones.Kept)).SweepAsync(cancellationToken);
 
-    /// <summary>Deletes the documents that have expired (<see cref="DocumentKind{T, TOutcome}.IsObsolete"/>).</summary>
-    internal async Task RemoveObsoleteAsync<T, TOutcome>(DocumentKind<T, TOutcome> kind, CancellationToken cancellationToken)
-    {
-        SweepPace pace = _obsoletePaces.GetOrAdd(kind.Name, _ => new SweepPace(options));
-        if (kind.IsObsolete is not { } isObsolete || !sharedClock.IsKnown || !pace.IsScanDue())
-        {
-            return;
-        }
-
-        int live = 0;
-        DocumentDeletion deletion = await DocumentDeletion.BeginAsync(reader.PathOf(kind), store, pipelines, clock, cancellationToken);
-        foreach (string[] names in (await reader.ReadNamesAsync(kind, cancellationToken)).Chunk(DocumentDeletion.BatchSize))
-        {
-            var obsolete = new List<(string Path, int Version)>();
-
-            // Another instance's clock may be up to MaxLead behind ours. Judge by a time that much earlier, so that no instance still
-            // regards a deleted document as current.
-            var lag = (long)SharedClock.MaxLead.TotalMilliseconds;
-            (long now, long wall) = (sharedClock.Now - lag, sharedClock.WallMs - lag);
-            await foreach (
-                IEnumerable<(string Name, DocumentNode<T> Document)> batch in reader.ReadAllAsync(
-                    kind,
-                    names,
-                    refused: static (_, _) => { },
-                    cancellationToken
-                )
-            )
-            {
-                obsolete.AddRange(
-                    batch
-                        .Where(item => item.Document.CanBeTrusted && isObsolete(item.Document.Content, now, wall))
-                        .Select(item => (reader.PathOf(kind, item.Name), item.Document.Version!.Value))
-                );
-            }
-
-            live += names.Length - obsolete.Count;
-            await deletion.DeleteAsync(obsolete, cancellationToken);
-        }
-
-        pace.OnScanned(live);
-    }
+    /// <summary>
+    /// Deletes the expired documents and even the newest <see cref="Tombstones"/>, because they count towards a quota that is nearly used
+    /// up. It may run at any instance, and at the same time as a sweep.
+    /// </summary>
+    internal Task ReclaimAsync<T, TOutcome>(DocumentKind<T, TOutcome> kind, CancellationToken cancellationToken) =>
+        NewTombstones(kind, minAge: TimeSpan.Zero).SweepAsync(cancellationToken);
 
     /// <summary>
     /// Removes a document, with its child znodes, if its data is unreadable. A znode that has children although this kind of document has
@@ -107,10 +67,21 @@ internal sealed class DocumentCleanup(
         return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
     }
 
-    private Tombstones NewTombstones<T, TOutcome>(DocumentKind<T, TOutcome> kind) =>
+    /// <summary>
+    /// Another instance's clock may be up to <see cref="SharedClock.MaxLead"/> behind ours. So this judges by a time that much earlier, and
+    /// no instance still regards a deleted document as current.
+    /// </summary>
+    private bool IsObsolete<T, TOutcome>(DocumentKind<T, TOutcome> kind, NodeData node) =>
+        kind.IsObsolete is { } isObsolete
+        && kind.TryParse(node) is { Content: { } content }
+        && isObsolete(content, sharedClock.Now - (long)SharedClock.MaxLead.TotalMilliseconds);
+
+    private Tombstones NewTombstones<T, TOutcome>(DocumentKind<T, TOutcome> kind, TimeSpan minAge) =>
         new(reader.PathOf(kind), store, pipelines, options, clock)
         {
+            MinAge = minAge,
             IsVacant = node => kind.TryParse(node) is { } document && kind.IsVacant(document.Content),
+            IsObsolete = node => IsObsolete(kind, node),
             Inspect = (znode, node) =>
             {
                 if (kind.TryParse(node) is null)

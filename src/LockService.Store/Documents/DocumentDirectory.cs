@@ -261,8 +261,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     /// <inheritdoc cref="DocumentCleanup.SweepAsync"/>
     internal Task SweepAsync(CancellationToken cancellationToken) => cleanup.SweepAsync(kind, cancellationToken);
 
-    /// <inheritdoc cref="DocumentCleanup.RemoveObsoleteAsync"/>
-    internal Task RemoveObsoleteAsync(CancellationToken cancellationToken) => cleanup.RemoveObsoleteAsync(kind, cancellationToken);
+    /// <inheritdoc cref="DocumentCleanup.ReclaimAsync"/>
+    internal Task ReclaimAsync(CancellationToken cancellationToken) => cleanup.ReclaimAsync(kind, cancellationToken);
 
     private DocumentWriter<T, TOutcome> WriterOf(string name)
     {

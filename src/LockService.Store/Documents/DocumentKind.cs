@@ -32,14 +32,21 @@ internal sealed record DocumentKind<T, TOutcome>(
     /// </summary>
     internal Func<T, bool> IsVacant { get; init; } = static content => content is null;
 
+    /// <summary>
+    /// Whether the meaning of content depends on the <see cref="SharedClock"/>, as for a counter with a TTL. An instance that has just
+    /// started or reconnected is behind on that clock, and would take such content for current after its expiry. So a read of it waits
+    /// until the instance is synchronized, and a cached copy is not used before that. By default, no content does.
+    /// </summary>
+    internal Func<T, bool> NeedsSharedClock { get; init; } = static _ => false;
+
     /// <summary>The maximum number of documents to read in one request. Unlimited by default, which suits small documents.</summary>
     internal int ReadAtOnce { get; init; } = int.MaxValue;
 
     /// <summary>
-    /// Whether a document has expired and can be deleted, given its content, the <see cref="SharedClock"/> time and the wall clock time.
-    /// Null, the default, if documents never expire.
+    /// Whether a document has expired and can be deleted, given its content and the <see cref="SharedClock"/> time. Null, the default,
+    /// if documents never expire.
     /// </summary>
-    internal Func<T, long, long, bool>? IsObsolete { get; init; }
+    internal Func<T, long, bool>? IsObsolete { get; init; }
 
     /// <inheritdoc cref="IDocumentPolicy{T}"/>
     internal IDocumentPolicy<T> Policy { get; init; } = new PlainPolicy<T>(QuotaClass.Data);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using LockService.Store.Instances;
 using LockService.Store.Pages;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
@@ -13,6 +14,7 @@ internal sealed class DocumentReader(
     PageReader pages,
     DirectoryIndexes indexes,
     UnreadableLog unreadable,
+    SharedClock sharedClock,
     CoordinationOptions options
 )
 {
@@ -50,8 +52,17 @@ internal sealed class DocumentReader(
     )
     {
         (NodeData? loaded, T content) = await pages.LoadAsync(client, path, node, kind.Read, cancellationToken);
+        if (!CanInterpret(kind, content))
+        {
+            await sharedClock.KnownAsync(cancellationToken);
+        }
+
         return kind.TryCreate(loaded, content);
     }
+
+    /// <summary>False while the content waits for the shared clock (<see cref="DocumentKind{T, TOutcome}.NeedsSharedClock"/>).</summary>
+    internal bool CanInterpret<T, TOutcome>(DocumentKind<T, TOutcome> kind, T content) =>
+        !kind.NeedsSharedClock(content) || sharedClock.IsKnown;
 
     /// <summary>Loads a document on the current session; null if the znode does not contain a document of this kind.</summary>
     internal async ValueTask<DocumentNode<T>?> TryLoadAsync<T, TOutcome>(
@@ -59,10 +70,17 @@ internal sealed class DocumentReader(
         string path,
         NodeData? node,
         Deadline deadline
-    ) =>
-        kind.MayHavePages && node is not null
-            ? await store.ReadAsync((client, token) => TryLoadAsync(kind, client, path, node, token).AsTask(), deadline)
-            : kind.TryParse(node);
+    )
+    {
+        // Most documents are complete as they were read, and need not pay for a retry pipeline and its timer.
+        bool mayHavePages = kind.MayHavePages && node is not null;
+        if (!mayHavePages && kind.TryParse(node) is { } document && CanInterpret(kind, document.Content))
+        {
+            return document;
+        }
+
+        return await store.ReadAsync((client, token) => TryLoadAsync(kind, client, path, node, token).AsTask(), deadline);
+    }
 
     /// <summary>Loads a document from the znodes that a change depends on (<see cref="IDocumentPolicy{T}.NodesOf"/>).</summary>
     /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>

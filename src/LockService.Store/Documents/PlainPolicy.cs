@@ -49,7 +49,7 @@ internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
         Deadline deadline
     ) => Task.FromResult(false);
 
-    public T Refresh(T content) => content;
+    public virtual T Refresh(T content) => content;
 
     public virtual T PrepareWrite(T content) => content;
 

@@ -5,7 +5,7 @@ using LockService.ZooKeeper;
 
 namespace LockService.Store.Documents;
 
-/// <summary>Deletes the empty znodes (tombstones) that removed documents leave behind.</summary>
+/// <summary>Deletes the empty znodes (tombstones) that removed documents leave behind, and the znodes of expired documents.</summary>
 /// <remarks>
 /// Deleting a document's znode makes all writes in flight in its directory conflict (<see cref="DocumentDeletion"/>). So a removal only
 /// empties the znode, and this sweep deletes many such znodes at once. Not thread-safe.
@@ -19,7 +19,7 @@ internal sealed class Tombstones(
 )
 {
     /// <summary>
-    /// How long a tombstone is kept at least, so that a document that is removed and created again and again keeps its znode. Safety does
+    /// How long a tombstone is normally kept, so that a document that is removed and created again and again keeps its znode. Safety does
     /// not depend on this time.
     /// </summary>
     internal static readonly TimeSpan Kept = TimeSpan.FromMinutes(3);
@@ -30,8 +30,14 @@ internal sealed class Tombstones(
     private readonly SweepPace _pace = new(options);
     private Dictionary<string, Sighting> _seen = [];
 
+    /// <summary>How long the sweep must have seen a tombstone unchanged before it deletes it.</summary>
+    internal TimeSpan MinAge { get; init; } = Kept;
+
     /// <summary>Whether a znode represents a missing document. By default, a znode without data does.</summary>
     internal Func<NodeData, bool> IsVacant { get; init; } = static node => node.Data.IsEmpty;
+
+    /// <summary>Whether a znode holds an expired document, which is deleted without waiting for <see cref="MinAge"/>.</summary>
+    internal Func<NodeData, bool> IsObsolete { get; init; } = static _ => false;
 
     /// <summary>Called with the name and content of every znode that the sweep reads.</summary>
     internal Action<string, NodeData>? Inspect { get; init; }
@@ -52,12 +58,12 @@ internal sealed class Tombstones(
         IReadOnlyCollection<string> candidates = isScan ? await store.GetNamesAsync(directory, cancellationToken) : _seen.Keys;
         foreach (string[] names in candidates.Chunk(Math.Min(BatchSize, ReadAtOnce)))
         {
-            foreach ((string name, Stat stat) in await FindAsync(names, cancellationToken))
+            foreach ((string name, Stat stat, bool isObsolete) in await FindAsync(names, cancellationToken))
             {
                 bool unchanged = _seen.TryGetValue(name, out Sighting known) && known.Zxid == stat.ModifiedZxid;
                 Sighting sighting = unchanged ? known : new Sighting(stat.ModifiedZxid, clock.GetTimestamp());
                 seen.Add(name, sighting);
-                if (clock.GetElapsedTime(sighting.Since) >= Kept)
+                if (isObsolete || clock.GetElapsedTime(sighting.Since) >= MinAge)
                 {
                     due.Add(($"{directory}/{name}", stat.Version));
                 }
@@ -73,7 +79,7 @@ internal sealed class Tombstones(
         await deletion.DeleteAsync(due, cancellationToken);
     }
 
-    private Task<List<(string Name, Stat Stat)>> FindAsync(string[] names, CancellationToken cancellationToken) =>
+    private Task<List<(string Name, Stat Stat, bool IsObsolete)>> FindAsync(string[] names, CancellationToken cancellationToken) =>
         store.ReadAsync(
             async (client, token) =>
             {
@@ -86,17 +92,17 @@ internal sealed class Tombstones(
                     .Select(name => (Name: name.Item, Node: read.Data(name.Index)!))
                     .ToList();
                 nodes.ForEach(found => Inspect?.Invoke(found.Name, found.Node));
-                return nodes.Where(found => IsTombstone(found.Node)).Select(found => (found.Name, found.Node.Stat)).ToList();
+                return nodes.Where(found => MayBeDeleted(found.Node)).Select(found => (found.Name, found.Node.Stat, IsObsolete(found.Node))).ToList();
             },
             cancellationToken
         );
 
     /// <summary>
-    /// Whether the znode is a tombstone that may be deleted. Two kinds of empty znode are kept. A znode that never had data may be a new
+    /// Whether the znode is garbage that may be deleted. Two kinds of empty znode are kept. A znode that never had data may be a new
     /// counter of the Python library kazoo, which would not create it again. A znode at version -1 cannot be deleted with a version check.
     /// </summary>
-    private bool IsTombstone(NodeData node) =>
-        IsVacant(node)
+    private bool MayBeDeleted(NodeData node) =>
+        (IsVacant(node) || IsObsolete(node))
         && node.Stat.ChildCount == 0
         && node.Stat.Version != -1
         && (!node.Data.IsEmpty || node.Stat.ModifiedZxid != node.Stat.CreatedZxid);

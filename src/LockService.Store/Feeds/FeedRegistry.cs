@@ -82,6 +82,7 @@ internal sealed class FeedRegistry<TEvent>(
 
     /// <summary>
     /// Reads a state, and reads it again after every event in the directory, until it satisfies a predicate or the timeout elapses.
+    /// If <paramref name="changesIn"/> returns a time after which the state changes without an event, it is also read again then.
     /// </summary>
     /// <returns>The state that was read last.</returns>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
@@ -92,7 +93,8 @@ internal sealed class FeedRegistry<TEvent>(
         Func<CancellationToken, Task<T>> read,
         Func<T, bool> isWanted,
         TimeSpan wait,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Func<T, TimeSpan?>? changesIn = null
     )
     {
         Deadline deadline = Deadline.After(wait, clock);
@@ -116,7 +118,9 @@ internal sealed class FeedRegistry<TEvent>(
             (IReadOnlyList<TEvent>? events, Task grown) = listener.Feed.Log.ReadAfter(position);
             if (events is { Count: 0 })
             {
-                await WaitAsync(grown, deadline.Remaining(clock), cancellationToken);
+                TimeSpan remaining = deadline.Remaining(clock);
+                TimeSpan? untilChange = changesIn?.Invoke(state);
+                await WaitAsync(grown, untilChange < remaining ? untilChange.Value : remaining, cancellationToken);
             }
 
             cancellationToken.ThrowIfCancellationRequested();

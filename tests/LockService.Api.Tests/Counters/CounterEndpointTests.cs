@@ -26,6 +26,32 @@ public class CounterEndpointTests(ServiceFixture fixture)
         Assert.Equal(100, answer.Number("previous"));
     }
 
+    [Fact]
+    public async Task Every_response_shows_the_remaining_time_of_a_counter_with_a_TTL()
+    {
+        const long maxTtlMs = 34_560_000_000;
+        Assert.Equal(maxTtlMs, (await IncrementAsync("""{"ttlMs":34560000000}""")).Expect(200).Number("expiresInMs"));
+        Answer[] later =
+        [
+            (await fixture.Caller.GetAsync(_counter)).Expect(200),
+            (await fixture.Caller.GetAsync($"{_counter}?atLeast=2")).Expect(409),
+            (await IncrementAsync("""{"max":1}""")).Expect(409),
+        ];
+
+        Assert.All(later, answer => Assert.InRange(answer.Number("expiresInMs"), maxTtlMs / 2, maxTtlMs + 1_000));
+        Assert.Equal(60_000, (await PutAsync("""{"value":1,"ttlMs":60000}""")).Expect(200).Number("expiresInMs"));
+        Assert.DoesNotContain("expiresInMs", (await PutAsync("""{"value":1}""")).Expect(200).Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0L)]
+    [InlineData(34_560_000_001L)]
+    public async Task TTL_outside_its_range_is_rejected(long ttlMs)
+    {
+        (await IncrementAsync($$"""{"ttlMs":{{ttlMs}}}""")).ExpectProblem(400, "invalid-request").ExpectErrors("ttlMs");
+        (await PutAsync($$"""{"value":1,"ttlMs":{{ttlMs}}}""")).ExpectProblem(400, "invalid-request").ExpectErrors("ttlMs");
+    }
+
     [Theory]
     [InlineData("stale", 200)]
     [InlineData("linearizable", 200)]

@@ -42,6 +42,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [Theory]
     [InlineData("1.5")]
     [InlineData("five")]
+    [InlineData("5 until noon")]
     [InlineData("9223372036854775808")]
     public async Task Znode_with_invalid_data_is_rejected_and_left_unchanged(string data)
     {

@@ -3,13 +3,23 @@ using LockService.FaultTests.Controls;
 namespace LockService.Simulation.Tests;
 
 /// <summary>
-/// Mutants (builds of the service with one safeguard removed) for configuration, rate limits, <c>once</c> values and
+/// Mutants (builds of the service with one safeguard removed) for counters, configuration, rate limits, <c>once</c> values and
 /// transactions. Each is listed with the workload that exposes it.
 /// </summary>
 internal static class DocumentMutants
 {
     internal static IReadOnlyList<(Mutant Mutant, string Workload)> All { get; } =
     [
+        (
+            new()
+            {
+                Name = "increment-revives-expired-counter",
+                Guard = "A change treats an expired counter as missing, although its znode still exists.",
+                Checker = "expiring-counters",
+                Edits = [new("src/LockService.Recipes/Counters/CounterKind.cs", "== true ? null : content", "== true ? content : content")],
+            },
+            "expiringCounters"
+        ),
         (
             new()
             {

@@ -82,6 +82,7 @@ internal sealed class History
             WorkloadKind.Elections => new LeaseWorkload(_cluster, LeaseKind.Lead),
             WorkloadKind.Semaphores => new LeaseWorkload(_cluster, LeaseKind.Permits),
             WorkloadKind.Counters => new CounterWorkload(_cluster),
+            WorkloadKind.ExpiringCounters => new ExpiringCounterWorkload(_cluster),
             WorkloadKind.Groups => new GroupWorkload(_cluster),
             WorkloadKind.Queues => new QueueWorkload(_cluster),
             WorkloadKind.MixedQueues => new MixedQueueWorkload(_cluster),

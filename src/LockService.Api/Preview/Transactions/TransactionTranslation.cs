@@ -1,4 +1,6 @@
 using System.Text.Json;
+using LockService.Api.Counters;
+using LockService.Api.Http;
 using LockService.Api.Locks;
 using LockService.Api.Preview.Configuration;
 using LockService.Api.Queues;
@@ -41,9 +43,10 @@ internal static class TransactionTranslation
                     Min = increment.Min,
                     Max = increment.Max,
                     Initial = increment.Initial,
+                    Ttl = CounterTranslation.ToTtl(increment.TtlMs),
                 }
             ),
-            { SetCounter: { } set } => new TransactionOperation.SetCounter(set.Counter, set.Value!.Value),
+            { SetCounter: { } set } => new TransactionOperation.SetCounter(set.Counter, set.Value!.Value, CounterTranslation.ToTtl(set.TtlMs)),
             { Enqueue: { } enqueue } => new TransactionOperation.Enqueue(
                 enqueue.Queue,
                 [.. enqueue.ToRequest().All.Select(message => message.ToRecipe())]
@@ -64,13 +67,13 @@ internal static class TransactionTranslation
     internal static JsonText ToReply(this TransactionOperationRequest operation, OperationResult result) =>
         operation switch
         {
-            { Increment: { } increment } => Json(new IncrementReply(increment.Counter, result.Value!.Value, result.Previous!.Value)),
-            { SetCounter: { } set } => Json(new CounterReply(set.Counter, result.Value!.Value, result.Version, result.ModifiedAt)),
+            { Increment: { } increment } => Json(new IncrementReply(increment.Counter, result.Value!.Value, result.Previous!.Value, result.ExpiresIn?.ToMilliseconds())),
+            { SetCounter: { } set } => Json(new CounterReply(set.Counter, result.Value!.Value, result.Version, result.ModifiedAt, result.ExpiresIn?.ToMilliseconds())),
             { Enqueue: { } enqueue } => Json(enqueue.ToRequest().ToReply(result.MessageIds!)),
             { Ack: { } ack } => Json(new AckReply(ack.LeaseIds.Distinct(StringComparer.Ordinal).Count(), [])),
             { PutConfig: not null } => Json(result.Config!.ToReply()),
             { Read.Counter: { } name } when result.Value is { } value => Json(
-                new CounterReply(name, value, result.Version, result.ModifiedAt)
+                new CounterReply(name, value, result.Version, result.ModifiedAt, result.ExpiresIn?.ToMilliseconds())
             ),
             { Read.Config: not null } when result.Config is { } state => Json(new ConfigValue(state, result.Body).ToItem()),
             { Read.Lock: not null } => Json(result.Lock!.ToReply()),

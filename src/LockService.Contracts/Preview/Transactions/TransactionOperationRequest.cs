@@ -77,6 +77,10 @@ public sealed record IncrementOperation : IValidatableObject
     [DefaultValue(0L)]
     public long Initial { get; set; }
 
+    /// <inheritdoc cref="IncrementRequest.TtlMs"/>
+    [Range(1, IncrementRequest.MaxTtlMs)]
+    public long? TtlMs { get; set; }
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
         new IncrementRequest { Min = Min, Max = Max }.Validate(validationContext);
@@ -92,6 +96,10 @@ public sealed record SetCounterOperation
     /// <summary>The new value.</summary>
     [Required]
     public long? Value { get; set; }
+
+    /// <inheritdoc cref="SetCounterRequest.TtlMs"/>
+    [Range(1, IncrementRequest.MaxTtlMs)]
+    public long? TtlMs { get; set; }
 }
 
 /// <summary>Enqueues one or more messages.</summary>

@@ -12,7 +12,7 @@ internal sealed record RunOptions
                                [--workers N]                  in N processes instead of one per processor
         LockService.Simulation --seed S [--journal FILE]      replay one seed and write its journal
         Both accept [--workload KIND] to run only one workload: locks, jobs, elections, semaphores, groups, counters, queues, configuration,
-                               rateLimits, once, transfers, results or mixedQueues
+                               expiringCounters, rateLimits, once, transfers, results or mixedQueues
         """;
 
     /// <summary>The total number of client requests to simulate. Default 1,000,000.</summary>

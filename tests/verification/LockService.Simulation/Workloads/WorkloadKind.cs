@@ -16,6 +16,8 @@ internal enum WorkloadKind
 
     Counters,
 
+    ExpiringCounters,
+
     Queues,
 
     Configuration,

@@ -1,0 +1,59 @@
+using LockService.Testing.Histories;
+using Xunit;
+
+namespace LockService.Checkers.Tests;
+
+/// <summary>Every increment has a TTL of 100 ms, and every call takes 5 ms.</summary>
+public sealed class ExpiringCounterCheckerTests
+{
+    private static readonly ExpiringCounterCall s_first = Increment(1, at: 0, 1_000_001);
+
+    [Fact]
+    public void Counter_that_expires_on_time_and_starts_again_is_accepted() =>
+        Assert.Empty(Check(s_first, Increment(2, at: 90, 1_000_002), Read(3, at: 110, null), Increment(4, at: 120, 4_000_001)));
+
+    [Fact]
+    public void Early_expiry_is_reported()
+    {
+        Reported("ended early", s_first, Read(2, at: 50, null));
+        Reported("ended early", s_first, Increment(2, at: 50, 2_000_001));
+    }
+
+    [Fact]
+    public void Late_expiry_is_reported_unless_there_was_a_fault()
+    {
+        ExpiringCounterCall[] calls = [s_first, Read(2, at: 110, 1_000_001)];
+
+        Reported("outlived", calls);
+        Assert.Empty(ExpiringCounterChecker.Check(calls, _ => TimeSpan.Zero, (_, _) => true).Violations);
+    }
+
+    [Fact]
+    public void Replaced_incarnation_that_returns_is_reported() =>
+        Reported("returned after", s_first, Increment(2, at: 96, 2_000_001), Read(3, at: 102, 1_000_001));
+
+    [Fact]
+    public void Lost_increment_and_stale_read_are_reported()
+    {
+        Reported("did not rise", s_first, Increment(2, at: 10, 1_000_002), Increment(3, at: 11, 1_000_002));
+        Reported("did not rise", s_first, Increment(2, at: 10, 1_000_002), Read(3, at: 20, 1_000_001));
+    }
+
+    [Fact]
+    public void Incarnation_of_a_rejected_increment_or_of_one_that_was_applied_twice_is_reported()
+    {
+        Reported("not created", s_first with { Outcome = CallOutcome.Rejected, Value = null }, Read(2, at: 10, 1_000_001));
+        Reported("not created", Increment(1, at: 0, 1_000_002));
+    }
+
+    private static void Reported(string expected, params ExpiringCounterCall[] calls) =>
+        Assert.Contains(Check(calls), violation => violation.Contains(expected, StringComparison.Ordinal));
+
+    private static IEnumerable<string> Check(params ExpiringCounterCall[] calls) =>
+        ExpiringCounterChecker.Check(calls, _ => TimeSpan.Zero, (_, _) => false).Violations;
+
+    private static ExpiringCounterCall Increment(long id, int at, long value) => Read(id, at, value) with { Ttl = TimeSpan.FromMilliseconds(100) };
+
+    private static ExpiringCounterCall Read(long id, int at, long? value) =>
+        new(id, Ttl: null, TimeSpan.FromMilliseconds(at), TimeSpan.FromMilliseconds(at + 5), CallOutcome.Done, value);
+}
