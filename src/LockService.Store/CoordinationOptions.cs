@@ -7,6 +7,12 @@ namespace LockService.Store;
 /// <summary>Settings of the coordination service.</summary>
 public sealed record CoordinationOptions
 {
+    /// <summary>
+    /// The largest share that protects the other principals. The limit for leases is 11/8 of the limit for new data, so at 73 % one
+    /// principal's leases would block everyone's new data. In a small store 60 % does, because the samples of its usage take space too.
+    /// </summary>
+    public const int MaxCallerSharePercent = 50;
+
     /// <summary>The ZooKeeper servers, <c>host:port,host:port/chroot</c>. Default: one server at 127.0.0.1:2181.</summary>
     public ConnectString ZooKeeper { get; init; } = ConnectString.Parse("127.0.0.1:2181");
 
@@ -69,7 +75,7 @@ public sealed record CoordinationOptions
     /// </summary>
     public int DataMegabytesPerSecond { get; init; } = 10;
 
-    /// <summary>The percentage of the storage quota that one principal may use. Default 50, range 1 to 100.</summary>
+    /// <summary>The percentage of the storage quota that one principal may use. Default 50, range 1 to 50, or 100 for no shares.</summary>
     public int CallerSharePercent { get; init; } = 50;
 
     /// <summary>
@@ -149,7 +155,11 @@ public sealed record CoordinationOptions
         ThrowIfOutside(StoreDeadline, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(60), nameof(StoreDeadline));
         ThrowIfOutside(ZooKeeperMegabytes, 1, 262_144, nameof(ZooKeeperMegabytes));
         ThrowIfOutside(DataMegabytesPerSecond, 1, 10_000, nameof(DataMegabytesPerSecond));
-        ThrowIfOutside(CallerSharePercent, 1, 100, nameof(CallerSharePercent));
+        if (CallerSharePercent != 100)
+        {
+            ThrowIfOutside(CallerSharePercent, 1, MaxCallerSharePercent, nameof(CallerSharePercent));
+        }
+
         ThrowIfOutside(MaxWaiters, 1, 10_000, nameof(MaxWaiters));
         ThrowIfOutside(ExpiringSoonPercent, 1, 90, nameof(ExpiringSoonPercent));
         ThrowIfOutside(SweepInterval, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), nameof(SweepInterval));

@@ -70,7 +70,7 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
         string[] errors =
         [
             .. settings.Select(setting => FindError(setting.Key, setting.Value)).OfType<string>(),
-            .. SettingsBinder.FindErrors(file, new QuotaOptions()),
+            .. SettingsBinder.FindErrors(file, SettingsBinder.Bind(file, new QuotaOptions())),
         ];
         return errors.Length == 0 ? settings : throw new FormatException(string.Join(' ', errors));
     }

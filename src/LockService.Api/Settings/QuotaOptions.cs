@@ -4,7 +4,7 @@ using LockService.Store;
 namespace LockService.Api.Settings;
 
 /// <summary>The settings that can change while the service runs. Read them through <c>IOptionsMonitor</c>.</summary>
-internal sealed class QuotaOptions
+internal sealed class QuotaOptions : IValidatableObject
 {
     private static readonly CoordinationOptions s_defaults = new();
 
@@ -16,7 +16,7 @@ internal sealed class QuotaOptions
 
     /// <summary>
     /// The percentage of waiters, connections, unread responses and storage that one client may use. Default: 50 for principals and no
-    /// limit for anonymous clients. If it is set, it also applies to each anonymous address.
+    /// limit for anonymous clients. If it is set, it also applies to each anonymous address. Range: 1 to 50, or 100 for no shares.
     /// </summary>
     [Range(1, 100)]
     public int? PrincipalSharePercent { get; set; }
@@ -31,6 +31,18 @@ internal sealed class QuotaOptions
 
     /// <summary><see cref="PrincipalSharePercent"/>, or its default.</summary>
     internal int SharePercent => PrincipalSharePercent ?? s_defaults.CallerSharePercent;
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        if (PrincipalSharePercent is > CoordinationOptions.MaxCallerSharePercent and < 100)
+        {
+            yield return new ValidationResult(
+                $"with a share of {PrincipalSharePercent} %, one principal could block the others' new data. Use at most "
+                    + $"{CoordinationOptions.MaxCallerSharePercent}, or 100 for no shares.",
+                [nameof(PrincipalSharePercent)]
+            );
+        }
+    }
 
     internal CoordinationOptions ApplyTo(CoordinationOptions options) =>
         options with

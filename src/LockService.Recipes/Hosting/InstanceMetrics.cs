@@ -69,6 +69,18 @@ internal sealed class InstanceMetrics(
             "Size of the idempotency records at which requests with a key are rejected"
         );
         meter.CreateObservableGauge(
+            "lockservice.idempotency.principal.size",
+            () => IfShared(quotas.RecordBudget.LargestPrincipalBytes),
+            "By",
+            "Memory used by the idempotency records of the principal that has most, among those served in the last minute"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.idempotency.principal.size.limit",
+            () => IfShared(quotas.Limits.ShareOf(quotas.Limits.RecordBytes)),
+            "By",
+            "Size of one principal's idempotency records at which its requests with a key are rejected"
+        );
+        meter.CreateObservableGauge(
             "lockservice.store.names",
             () => quotas.Usage.AllNames.Where(kind => kind.Value.IsKnown).Select(kind => Names(kind.Key, (int)kind.Value.Used)),
             name,
@@ -111,6 +123,8 @@ internal sealed class InstanceMetrics(
                 ? new Measurement<T>(value(found))
                 : new Measurement<T>(value(found), new KeyValuePair<string, object?>(NameLabels.Tag, found.Label))
         );
+
+    private IEnumerable<Measurement<long>> IfShared(long value) => quotas.Limits.HasShares ? [new(value)] : [];
 
     private static Measurement<int> WaitersFor(string what, int callers) => new(callers, new KeyValuePair<string, object?>("for", what));
 

@@ -57,6 +57,7 @@ internal sealed class StoreQuotas
         _diskHeadroom = options.DiskHeadroom;
         Limits = new StoreLimits(options);
         Usage = new StoreUsage(store, options.Root, clock, logger);
+        RecordBudget = new RecordBudgetMonitor(Limits, clock, logger);
         _samples = new UsageSamples(store, options.Root);
         _accounts = new AccountMeters(_samples, Limits, clock);
         _rate = new DataRateLimiter(Limits, instances, clock);
@@ -65,6 +66,8 @@ internal sealed class StoreQuotas
     internal StoreLimits Limits { get; }
 
     internal StoreUsage Usage { get; }
+
+    internal RecordBudgetMonitor RecordBudget { get; }
 
     /// <summary>
     /// Whether the store is more than 90 % full, or the current account has used more than 90 % of its share of the store, according to the
@@ -102,6 +105,7 @@ internal sealed class StoreQuotas
         {
             using var reservation = new Reservation();
             await ReserveRecordsAsync(reservation, StoreAccount.CurrentId, StoreLimits.RecordZnodeBytes, CancellationToken.None);
+            RecordBudget.Check(Usage.Records, StoreAccount.Current, RecordsOf(StoreAccount.CurrentId));
         }
     }
 
@@ -202,7 +206,8 @@ internal sealed class StoreQuotas
         bytes.Add(operation.DataBytes, znode with { IsData = true });
         if (operation is WriteOperation.Create)
         {
-            bytes.Add(StoreLimits.ZnodeBytes, znode);
+            // ZooKeeper's statistics count the path too. If the share did not, long names would let an account exceed it.
+            bytes.Add(StoreLimits.ZnodeBytes + operation.Path.Length, znode);
         }
 
         if (kind is not null)
@@ -237,8 +242,7 @@ internal sealed class StoreQuotas
 
     private ValueTask ReserveRecordsAsync(Reservation reservation, string? account, long bytes, CancellationToken cancellationToken)
     {
-        UsageMeter? own = Limited(account) is { } id ? _accounts.Records(id) : null;
-        var quota = new Quota("idempotency record bytes", Limits.RecordBytes, Usage.Records, own, RecordAdvice);
+        var quota = new Quota("idempotency record bytes", Limits.RecordBytes, Usage.Records, RecordsOf(account), RecordAdvice);
         return ReserveAsync(reservation, quota, account, bytes, cancellationToken);
     }
 
@@ -281,6 +285,8 @@ internal sealed class StoreQuotas
             };
         }
     }
+
+    private SampledMeter? RecordsOf(string? account) => Limited(account) is { } id ? _accounts.Records(id) : null;
 
     /// <summary>Returns the given account if per-account shares are enforced, and otherwise null.</summary>
     private string? Limited(string? account) => Limits.HasShares ? account : null;

@@ -59,6 +59,7 @@ public sealed class SettingsFileTests : IDisposable
     [InlineData("""{"Logging":{"LogLevel":{"Default":"Loud"}}}""", "Default=Loud is not")]
     [InlineData("""{"Logging":{"LogLevel":{"*a*":"Debug"}}}""", "*a*=Debug is not")]
     [InlineData("""{"LockService":{"RequestsPerSecond":0}}""", "RequestsPerSecond: '0' is not an integer")]
+    [InlineData("""{"LockService":{"PrincipalSharePercent":75}}""", "PrincipalSharePercent: with a share of 75 %")]
     [InlineData("{", "LockService:SettingsFile: ")]
     public void Invalid_or_non_reloadable_setting_is_an_error(string json, string told)
     {
@@ -66,6 +67,14 @@ public sealed class SettingsFileTests : IDisposable
 
         Assert.Contains(told, Assert.Single(TestSettings.ErrorsOf([$"--LockService:SettingsFile={_file}"])), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(50, 0)]
+    [InlineData(51, 1)]
+    [InlineData(99, 1)]
+    [InlineData(100, 0)]
+    public void Share_that_would_not_protect_the_other_principals_is_an_error(int percent, int errors) =>
+        Assert.Equal(errors, TestSettings.ErrorsOf([$"--LockService:PrincipalSharePercent={percent}"]).Count());
 
     private static async Task<(string What, long Limit)> RefusalAsync(Func<Task<Answer>> ask)
     {
