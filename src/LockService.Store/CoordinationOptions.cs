@@ -108,9 +108,6 @@ public sealed record CoordinationOptions
     /// <summary>Registers more components after those of the stable core. This is how a host adds the previews. Default: none.</summary>
     public Action<IServiceCollection>? AddServices { get; init; }
 
-    /// <summary>The preview features whose background work this instance runs. Default: all.</summary>
-    public PreviewFeatures Features { get; init; } = PreviewFeatures.All;
-
     /// <summary>Opens sessions that have neither sockets nor threads, for simulations. Default: none.</summary>
     internal Func<ZooKeeperOptions, ZooKeeperClient>? OpenSession { get; init; }
 

@@ -3,7 +3,6 @@ using LockService.Api.Access;
 using LockService.Api.Guards;
 using LockService.Api.Settings;
 using LockService.EmbeddedStore;
-using LockService.Store;
 
 namespace LockService.Api.Hosting;
 

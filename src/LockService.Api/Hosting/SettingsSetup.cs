@@ -65,7 +65,6 @@ internal static class SettingsSetup
         return options with
         {
             MaxWaiters = services.GetOptions<ServerOptions>().MaxWaiters,
-            Features = PreviewFeatures.All & ~services.GetOptions<FeatureOptions>().Disabled,
         };
     }
 

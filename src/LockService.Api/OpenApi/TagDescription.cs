@@ -1,5 +1,5 @@
+using LockService.Api.Settings;
 using LockService.Api.Requests;
-using LockService.Store;
 
 namespace LockService.Api.OpenApi;
 

@@ -1,6 +1,5 @@
 using LockService.Api.Problems;
 using LockService.Api.Settings;
-using LockService.Store;
 using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Requests;

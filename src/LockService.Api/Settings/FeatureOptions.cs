@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using LockService.Store;
 
 namespace LockService.Api.Settings;
 

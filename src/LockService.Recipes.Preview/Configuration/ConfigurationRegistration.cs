@@ -1,6 +1,5 @@
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Store;
 using LockService.Store.Sweeping;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -18,8 +17,6 @@ internal static class ConfigurationRegistration
         services.AddSingleton<IBindingReader, BoundKeyReader>();
         services.AddSweep<ConfigurationRecipe>(
             "the configuration",
-            configuration => configuration.SweepAsync,
-            PreviewFeatures.Configuration
-        );
+            configuration => configuration.SweepAsync);
     }
 }

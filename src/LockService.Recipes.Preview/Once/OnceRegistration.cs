@@ -1,4 +1,3 @@
-using LockService.Store;
 using LockService.Store.Sweeping;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,6 +10,6 @@ internal static class OnceRegistration
     {
         services.AddRecipe<OnceRecipe>();
         services.AddSingleton<OnceValues>();
-        services.AddSweep<OnceRecipe>("the values", once => once.SweepAsync, PreviewFeatures.Once);
+        services.AddSweep<OnceRecipe>("the values", once => once.SweepAsync);
     }
 }

@@ -1,4 +1,3 @@
-using LockService.Store;
 using LockService.Store.Sweeping;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,6 +10,6 @@ internal static class RateLimitRegistration
     {
         services.AddRecipe<RateLimitRecipe>();
         services.AddSingleton<TokenWaits>();
-        services.AddSweep<RateLimitRecipe>("the limits", limits => limits.SweepAsync, PreviewFeatures.RateLimits);
+        services.AddSweep<RateLimitRecipe>("the limits", limits => limits.SweepAsync);
     }
 }

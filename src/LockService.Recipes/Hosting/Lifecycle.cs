@@ -4,7 +4,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Queues.Cleanup;
 using LockService.Recipes.Queues.Expiry;
-using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
@@ -49,7 +48,7 @@ internal sealed class Lifecycle(ServiceProvider container)
         InstanceRegistry registry = Get<InstanceRegistry>();
         Get<LeaseRefresh>().Start();
         Get<DeletionWatcher>().Start();
-        Get<Sweeps>().Start(registry.IsElectedFor);
+        Get<Sweeps>().Start(() => registry.IsElected);
         registry.Start();
         Get<RecordSweeper>().Start(() => registry.IsElected);
         Get<SharedClock>().Start(() => registry.IsElected);

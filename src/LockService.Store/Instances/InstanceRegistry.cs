@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.Store.Sweeping;
@@ -13,11 +11,6 @@ namespace LockService.Store.Instances;
 /// run the sweeps. It sweeps at start-up, whenever an instance joins or leaves, and at every interval. Two instances may briefly both
 /// consider themselves elected, which is harmless.
 /// </summary>
-/// <remarks>
-/// Instances may have different preview features enabled. If only the elected instance swept, a feature that is disabled there would never
-/// be cleaned up, although other instances serve it. So the znode's data is the instance's <see cref="PreviewFeatures"/> as a decimal
-/// number, and each feature's work goes to the lowest id that has the feature enabled.
-/// </remarks>
 internal sealed class InstanceRegistry(
     SessionManager sessions,
     Sweeps sweeps,
@@ -34,9 +27,6 @@ internal sealed class InstanceRegistry(
     private readonly BackgroundLoop _loop = new();
     private volatile bool _elected;
 
-    /// <summary>The features that an instance with a lower id has enabled. While that is unknown, all are assumed.</summary>
-    private volatile PreviewFeatures _servedByOthers = PreviewFeatures.All;
-
     /// <summary>
     /// The zxid of the last membership change, if the wait for the next change timed out; otherwise null. An instance can join or leave
     /// between that timeout and the next watch, so only the same zxid in the next listing shows that no sweep is due early.
@@ -45,11 +35,6 @@ internal sealed class InstanceRegistry(
 
     /// <summary>Whether this instance had the lowest id at the last read.</summary>
     internal bool IsElected => _elected;
-
-    /// <summary>Whether this instance had the lowest id among those that have at least one of the features enabled.</summary>
-    /// <param name="features">The features that need some work; none for work of the stable core.</param>
-    internal bool IsElectedFor(PreviewFeatures features) =>
-        features == PreviewFeatures.None ? _elected : (options.Features & features) != 0 && (_servedByOthers & features) == 0;
 
     /// <summary>The parent of the instances' registration znodes.</summary>
     internal static string PathOf(string root) => $"{root}/instances";
@@ -61,7 +46,6 @@ internal sealed class InstanceRegistry(
         _loop.RunAlways(s_retryPause, clock, RunAsync, reason =>
         {
             _elected = false;
-            _servedByOthers = PreviewFeatures.All;
             _unchangedSince = null;
             BackgroundFailure.Log(logger, LogLevel.Information, "The instance list could not be read", reason);
         });
@@ -90,8 +74,7 @@ internal sealed class InstanceRegistry(
 
         if (current is null)
         {
-            byte[] features = Encoding.ASCII.GetBytes(options.Features.ToString("D"));
-            await client.CreateAsync(path, features, CreateMode.Ephemeral, cancellationToken: stop);
+            await client.CreateAsync(path, default, CreateMode.Ephemeral, cancellationToken: stop);
         }
     }
 
@@ -107,7 +90,6 @@ internal sealed class InstanceRegistry(
         using Watch watch = instances.Watch;
         count.Update(instances.Value.Names.Count);
         _elected = string.Equals(instances.Value.Names.Min(StringComparer.Ordinal), lifetime.Id, StringComparison.Ordinal);
-        _servedByOthers = await ReadFeaturesOfLowerIdsAsync(client, instances.Value.Names, stop);
         long changedIn = instances.Value.Stat.ChildrenZxid;
         if (changedIn != _unchangedSince)
         {
@@ -116,26 +98,5 @@ internal sealed class InstanceRegistry(
 
         await ((Task)watch.Changed).WaitAsync(options.SweepInterval, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _unchangedSince = watch.Changed.IsCompleted ? null : changedIn;
-    }
-
-    private async Task<PreviewFeatures> ReadFeaturesOfLowerIdsAsync(ZooKeeperClient client, IEnumerable<string> ids, CancellationToken stop)
-    {
-        PreviewFeatures served = PreviewFeatures.None;
-        foreach (string id in ids.Where(id => string.CompareOrdinal(id, lifetime.Id) < 0))
-        {
-            // If all instances have the same settings, one read is enough.
-            if (served.HasFlag(options.Features))
-            {
-                break;
-            }
-
-            NodeData? registration = await client.GetDataAsync($"{_parent}/{id}", stop);
-            if (registration is not null && int.TryParse(registration.Data.Span, CultureInfo.InvariantCulture, out int features))
-            {
-                served |= (PreviewFeatures)features;
-            }
-        }
-
-        return served;
     }
 }

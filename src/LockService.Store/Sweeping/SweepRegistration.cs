@@ -8,15 +8,14 @@ internal delegate void SweepSetup(Sweeps sweeps);
 /// <summary>Lets a feature register its sweeps together with its components.</summary>
 internal static class SweepRegistration
 {
-    /// <summary>Registers a method of a component as a sweep, which runs unless all features that need it are disabled.</summary>
+    /// <summary>Registers a method of a component as a sweep.</summary>
     internal static void AddSweep<T>(
         this IServiceCollection services,
         string what,
-        Func<T, Func<CancellationToken, Task>> method,
-        PreviewFeatures neededBy = PreviewFeatures.None
+        Func<T, Func<CancellationToken, Task>> method
     )
         where T : notnull =>
-        services.AddSingleton<SweepSetup>(provider => sweeps => sweeps.Add(what, method(provider.GetRequiredService<T>()), neededBy));
+        services.AddSingleton<SweepSetup>(provider => sweeps => sweeps.Add(what, method(provider.GetRequiredService<T>())));
 
     /// <summary>Registers a sweep that continues past permanent errors, and returns those errors for the log.</summary>
     internal static void AddSweep<T>(

@@ -21,32 +21,26 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
     /// <summary>Registers a sweep. Runs of a sweep never overlap.</summary>
     /// <param name="what">A description for the log.</param>
     /// <param name="sweep">One run.</param>
-    /// <param name="neededBy">The preview features that need the sweep. If all are disabled, it is not registered.</param>
-    internal void Add(string what, Func<CancellationToken, Task> sweep, PreviewFeatures neededBy = PreviewFeatures.None)
-    {
-        if (neededBy == PreviewFeatures.None || (options.Features & neededBy) != 0)
-        {
-            _all.Add(new Sweep(what, neededBy, RunOnceAsync));
-        }
-
-        async Task<SweepErrors?> RunOnceAsync(CancellationToken cancellationToken)
-        {
-            await sweep(cancellationToken);
-            return null;
-        }
-    }
+    internal void Add(string what, Func<CancellationToken, Task> sweep) =>
+        _all.Add(
+            new Sweep(what, async cancellationToken =>
+            {
+                await sweep(cancellationToken);
+                return null;
+            })
+        );
 
     /// <summary>
     /// Registers a sweep that continues past permanent errors, such as znodes that it may not access, and returns those errors for the log.
     /// </summary>
     internal void Add(string what, Func<CancellationToken, Task<SweepErrors>> sweep) =>
-        _all.Add(new Sweep(what, PreviewFeatures.None, async cancellationToken => await sweep(cancellationToken)));
+        _all.Add(new Sweep(what, async cancellationToken => await sweep(cancellationToken)));
 
     /// <summary>
     /// Starts the loops. While this instance is elected, each sweep runs again one interval after it has finished, or a second after a
     /// transient failure.
     /// </summary>
-    internal void Start(Func<PreviewFeatures, bool> isElected)
+    internal void Start(Func<bool> isElected)
     {
         foreach (Sweep sweep in _all)
         {
@@ -78,10 +72,10 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
         }
     }
 
-    private async Task RunAndWaitAsync(Sweep sweep, Func<PreviewFeatures, bool> isElected, CancellationToken stop)
+    private async Task RunAndWaitAsync(Sweep sweep, Func<bool> isElected, CancellationToken stop)
     {
         Task requested = Volatile.Read(ref _requested).Task;
-        if (isElected(sweep.NeededBy))
+        if (isElected())
         {
             await RunAsync(sweep, stop);
         }
@@ -100,7 +94,7 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
         }
     }
 
-    private sealed record Sweep(string What, PreviewFeatures NeededBy, Func<CancellationToken, Task<SweepErrors?>> RunAsync);
+    private sealed record Sweep(string What, Func<CancellationToken, Task<SweepErrors?>> RunAsync);
 
     private static partial class Log
     {

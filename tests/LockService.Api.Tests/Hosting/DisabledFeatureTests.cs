@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using LockService.Api.Hosting;
 using LockService.Api.Settings;
-using LockService.Store;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -76,11 +75,11 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
     }
 
     [Theory]
-    [InlineData("", PreviewFeatures.None)]
-    [InlineData("Groups, rate-limits", PreviewFeatures.Groups | PreviewFeatures.RateLimits)]
-    [InlineData("all", PreviewFeatures.All)]
-    public void Setting_disables_only_the_listed_features(string list, PreviewFeatures disabled) =>
-        Assert.Equal(PreviewFeatures.All & ~disabled, Load(Arguments($"DisabledFeatures={list}")).GetCoordinationOptions().Features);
+    [InlineData("", "None")]
+    [InlineData("Groups, rate-limits", "Groups, RateLimits")]
+    [InlineData("all", "All")]
+    public void Setting_disables_only_the_listed_features(string list, string disabled) =>
+        Assert.Equal(disabled, Load(Arguments($"DisabledFeatures={list}")).GetOptions<FeatureOptions>().Disabled.ToString());
 
     [Theory]
     [InlineData("locks", "'locks' is not a preview feature")]

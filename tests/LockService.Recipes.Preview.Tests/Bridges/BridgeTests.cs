@@ -111,7 +111,7 @@ public sealed class BridgeTests
         {
             // The lease is ended through an instance that has no bridge configured. That instance must still delete the contender, which is
             // the znode that represents the lease in the bridged clients' lock directory.
-            Coordination other = site.Start(options => options with { Features = PreviewFeatures.None });
+            Coordination other = site.Start();
             LockGrant grant = await TestInstances.GrantedAsync(
                 site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
             );

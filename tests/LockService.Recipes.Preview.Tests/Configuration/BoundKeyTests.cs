@@ -36,7 +36,7 @@ public sealed class BoundKeyTests
         Scenario.RunAsync(async site =>
         {
             Coordination holding = site.Start();
-            Coordination ending = site.Start(options => options with { Features = PreviewFeatures.None });
+            Coordination ending = site.Start();
             foreach (string kind in how == "replacement" ? ["once", "group"] : s_kinds)
             {
                 string name = kind.Replace(' ', '-');

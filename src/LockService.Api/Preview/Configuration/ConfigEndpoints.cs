@@ -1,3 +1,4 @@
+using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.OpenApi;
@@ -8,7 +9,6 @@ using LockService.Contracts.Preview.Configuration;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Feeds;
 using LockService.Store.Requests;

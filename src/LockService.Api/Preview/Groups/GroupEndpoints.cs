@@ -1,3 +1,4 @@
+using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.OpenApi;

@@ -1,3 +1,4 @@
+using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Locks;
@@ -10,7 +11,6 @@ using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.Once;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Once;
-using LockService.Store;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.HttpResults;
 

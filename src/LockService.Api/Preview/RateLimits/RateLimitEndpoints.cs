@@ -1,3 +1,4 @@
+using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.OpenApi;
@@ -6,7 +7,6 @@ using LockService.Api.Requests;
 using LockService.Api.Responses;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Recipes.Preview.RateLimits;
-using LockService.Store;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.HttpResults;
 

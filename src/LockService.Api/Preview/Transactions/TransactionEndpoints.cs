@@ -8,7 +8,6 @@ using LockService.Api.Settings;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Transactions;
-using LockService.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 

@@ -1,8 +1,8 @@
-namespace LockService.Store;
+namespace LockService.Api.Settings;
 
-/// <summary>The features that an operator can disable. Instances publish these values to each other, so a value must never be reused.</summary>
+/// <summary>The features that an operator can disable.</summary>
 [Flags]
-public enum PreviewFeatures
+internal enum PreviewFeatures
 {
     /// <summary>Only the stable core.</summary>
     None = 0,
