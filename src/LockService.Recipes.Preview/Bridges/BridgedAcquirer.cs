@@ -132,7 +132,7 @@ internal sealed class ContenderWaits(
     internal async Task<(bool IsFirst, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         bool mayWait = request.RemainingWait(clock) > TimeSpan.Zero;
-        using WaiterLimit.Reservation? seat = mayWait ? localWaiters.Limit.Reserve(1) : null;
+        using WaiterLimit.Reservation? seat = mayWait ? localWaiters.Limit.Reserve() : null;
         BridgedLock bridged = locks.Find(request.Resource)!;
         string contender = bridged.ContenderOf(request.Node, request.Options.Mode);
         if (!await bridged.EnterAsync(request.Lease.Path, contender, request.Options.Owner))

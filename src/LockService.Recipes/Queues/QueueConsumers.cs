@@ -128,7 +128,7 @@ internal sealed class QueueConsumers(
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using IDisposable? reservation = wait > TimeSpan.Zero ? Waiters.Reserve(1) : null;
+        using IDisposable? reservation = wait > TimeSpan.Zero ? Waiters.Reserve() : null;
         using CancellationTokenRegistration draining = request.Draining.Register(queue.Dequeues.Wake);
         using CancellationTokenRegistration overdue = wait > TimeSpan.Zero ? lifetime.DrainDeadline.Register(request.Drain) : default;
         queue.Dequeues.Add(request);

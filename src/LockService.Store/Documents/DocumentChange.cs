@@ -18,7 +18,7 @@ internal abstract class DocumentChange<T>(Deadline deadline, IdempotencyRecord? 
     /// </summary>
     internal bool IsExempt { get; init; }
 
-    /// <summary>Whether no later change may share the write. This can depend on the latest decision.</summary>
+    /// <summary>Whether no later change may share the write.</summary>
     internal abstract bool EndsWrite { get; }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class DocumentChange<T, TOutcome>(
     /// <summary>How the idempotency record stores the outcome. If null, the record only says that the change was applied.</summary>
     internal JsonTypeInfo<TOutcome>? RecordedAs { get; init; }
 
-    internal override bool EndsWrite => endsWrite || _applied.EndsWrite;
+    internal override bool EndsWrite => endsWrite;
 
     internal override bool IsEffective => _applied.IsEffective;
 
@@ -74,11 +74,6 @@ internal sealed class DocumentChange<T, TOutcome>(
     internal override void AddExtraOperationsTo(AtomicWrite write)
     {
         Record?.AddTo(write, RecordedAs is null ? "true"u8 : JsonSerializer.SerializeToUtf8Bytes(_applied.Outcome, RecordedAs));
-        if (Record is not null && _applied.IsProvisional)
-        {
-            write.Delete(Record.Path, -1);
-        }
-
         _applied.ExtraOperations?.Invoke(write);
     }
 }
@@ -89,15 +84,6 @@ internal sealed class DocumentChange<T, TOutcome>(
 /// <param name="Outcome">The outcome to return to the caller.</param>
 internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Content, TOutcome Outcome)
 {
-    /// <summary>Whether no other change may follow in the same write.</summary>
-    internal bool EndsWrite { get; init; }
-
-    /// <summary>
-    /// Whether the change is only an intermediate step, such as joining a queue, that a retry must not replay as the result. The write then
-    /// creates the idempotency record and deletes it again, so it fails if the record already exists but leaves no record behind.
-    /// </summary>
-    internal bool IsProvisional { get; init; }
-
     /// <summary>
     /// Adds further operations to the same transaction; null for none. They must not fail permanently, or the write is retried until its
     /// deadline.

@@ -12,7 +12,7 @@ namespace LockService.Store.Documents;
 /// </param>
 internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
 {
-    public virtual bool AllowsChildren => false;
+    public bool AllowsChildren => false;
 
     public bool IsUsuallyAbsent => false;
 
@@ -22,7 +22,7 @@ internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
 
     public bool HasNode(T content) => content is not null;
 
-    public virtual void AddChangeTo(
+    public void AddChangeTo(
         AtomicWrite write,
         string path,
         DocumentNode<T> before,
@@ -38,7 +38,7 @@ internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
 
     public void AddCheckTo(AtomicWrite write, string path, DocumentNode<T> document) => document.AddCheckTo(write, path);
 
-    public virtual DocumentNode<T> After(DocumentNode<T> before, T after, CommitResult written) => before.After(after, written);
+    public DocumentNode<T> After(DocumentNode<T> before, T after, CommitResult written) => before.After(after, written);
 
     public Task<bool> TryResolveConflictAsync(
         string path,
@@ -51,7 +51,7 @@ internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
 
     public virtual T Refresh(T content) => content;
 
-    public virtual T PrepareWrite(T content) => content;
+    public T PrepareWrite(T content) => content;
 
     public T ApplyZxid(T content, long zxid) => content;
 

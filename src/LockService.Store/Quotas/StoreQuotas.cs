@@ -86,7 +86,7 @@ internal sealed class StoreQuotas
     /// <summary>Registers a cleanup that deletes expired entries of a directory, to be run early when capacity gets short.</summary>
     /// <param name="directory">A directory directly below the root.</param>
     /// <param name="cleanup">Deletes the expired entries.</param>
-    internal ThrottledCleanup RegisterCleanup(string directory, Func<CancellationToken, Task> cleanup) =>
+    internal void RegisterCleanup(string directory, Func<CancellationToken, Task> cleanup) =>
         _cleanups[directory[(_root.Length + 1)..]] = new ThrottledCleanup(cleanup, _clock);
 
     /// <inheritdoc cref="UsageSamples.SweepAsync"/>

@@ -8,25 +8,31 @@ internal sealed class WaiterLimit(int limit)
     /// <summary>The number of slots in use.</summary>
     internal int Count => Volatile.Read(ref _taken);
 
-    /// <summary>Reserves slots. Dispose the result to release them.</summary>
+    /// <summary>Reserves a slot. Dispose the result to release it.</summary>
     /// <exception cref="TooManyWaitersException">The limit would be exceeded.</exception>
-    internal Reservation Reserve(int slots)
+    internal Reservation Reserve()
     {
-        if (Interlocked.Add(ref _taken, slots) > limit)
+        if (Interlocked.Increment(ref _taken) > limit)
         {
-            Interlocked.Add(ref _taken, -slots);
+            Interlocked.Decrement(ref _taken);
             throw new TooManyWaitersException(limit);
         }
 
-        return new Reservation(this, slots);
+        return new Reservation(this);
     }
 
-    /// <summary>The slots that one request has reserved.</summary>
-    internal sealed class Reservation(WaiterLimit all, int slots) : IDisposable
+    /// <summary>The slot that one request has reserved.</summary>
+    internal sealed class Reservation(WaiterLimit all) : IDisposable
     {
-        private int _left = slots;
+        private bool _isReleased;
 
-        public void Dispose() => Interlocked.Add(ref all._taken, -Interlocked.Exchange(ref _left, 0));
+        public void Dispose()
+        {
+            if (!Interlocked.Exchange(ref _isReleased, true))
+            {
+                Interlocked.Decrement(ref all._taken);
+            }
+        }
     }
 }
 

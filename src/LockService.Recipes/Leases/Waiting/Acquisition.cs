@@ -68,7 +68,7 @@ internal sealed class Acquisition(
     /// <exception cref="TooManyWaitersException">This instance, or the resource's queue, is full.</exception>
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellationToken)
     {
-        using WaiterLimit.Reservation? seat = request.MayWait ? localWaiters.Limit.Reserve(1) : null;
+        using WaiterLimit.Reservation? seat = request.MayWait ? localWaiters.Limit.Reserve() : null;
         localWaiters.Add(_waiter);
         CallerLiveness? liveness = request.MayWait ? request.Options.Liveness : null;
         liveness?.Changed += OnLivenessChanged;
