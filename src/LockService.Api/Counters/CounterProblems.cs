@@ -39,7 +39,11 @@ internal sealed class CounterChanged(string name)
 
 /// <summary>409: the counter is, or would be, outside the requested range or the range of a 64-bit integer.</summary>
 internal sealed class CounterOutOfRange(string sentence, long value, TimeSpan? expiresIn)
-    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value, ExpiresInMs = expiresIn?.ToMilliseconds() }),
+    : ProblemResult(
+        CounterProblems.OutOfRange,
+        sentence,
+        new CounterOutOfRangeProblem { Value = value, ExpiresInMs = expiresIn?.ToMilliseconds() }
+    ),
         IEndpointMetadataProvider
 {
     /// <summary>The error for a rejected increment.</summary>
@@ -48,7 +52,10 @@ internal sealed class CounterOutOfRange(string sentence, long value, TimeSpan? e
 
     /// <summary>The error for a read whose range condition was not met in time.</summary>
     internal static CounterOutOfRange WhenRead(string name, long value, TimeSpan? expiresIn) =>
-        new($"The counter '{name}' is {value}, which is outside the requested range.", value, expiresIn) { RetryAfter = TimeSpan.FromSeconds(1) };
+        new($"The counter '{name}' is {value}, which is outside the requested range.", value, expiresIn)
+        {
+            RetryAfter = TimeSpan.FromSeconds(1),
+        };
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(CounterProblems.OutOfRange));

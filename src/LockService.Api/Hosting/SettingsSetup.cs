@@ -62,10 +62,7 @@ internal static class SettingsSetup
         CoordinationOptions options = services.GetOptions<StoreOptions>().ToCoordinationOptions();
         options = services.GetOptions<ZooKeeperSecurityOptions>().ApplyTo(options);
         options = services.GetRequiredService<IOptionsMonitor<QuotaOptions>>().CurrentValue.ApplyTo(options);
-        return options with
-        {
-            MaxWaiters = services.GetOptions<ServerOptions>().MaxWaiters,
-        };
+        return options with { MaxWaiters = services.GetOptions<ServerOptions>().MaxWaiters };
     }
 
     private static void AddBoundOptions<T>(this IServiceCollection services)

@@ -62,7 +62,10 @@ internal sealed partial class ZooKeeperWarnings(
                 Log.CanLose(log, server, version);
             }
 
-            if (HeapIn(await FourLetterWord.AskAsync(server, "envi", tls, ends.Token)) is { } heap && !IsLargeEnough(heap, expectedMegabytes))
+            if (
+                HeapIn(await FourLetterWord.AskAsync(server, "envi", tls, ends.Token)) is { } heap
+                && !IsLargeEnough(heap, expectedMegabytes)
+            )
             {
                 Log.SmallHeap(log, server, heap, expectedMegabytes);
             }

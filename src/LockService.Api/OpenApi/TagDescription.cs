@@ -1,5 +1,5 @@
-using LockService.Api.Settings;
 using LockService.Api.Requests;
+using LockService.Api.Settings;
 
 namespace LockService.Api.OpenApi;
 

@@ -15,8 +15,6 @@ internal static class ConfigurationRegistration
         services.AddSingleton<ConfigStore>();
         services.AddSingleton<ConfigWatches>();
         services.AddSingleton<IBindingReader, BoundKeyReader>();
-        services.AddSweep<ConfigurationRecipe>(
-            "the configuration",
-            configuration => configuration.SweepAsync);
+        services.AddSweep<ConfigurationRecipe>("the configuration", configuration => configuration.SweepAsync);
     }
 }

@@ -56,7 +56,8 @@ internal sealed class TransactionParts(string root, SharedClock sharedClock)
         switch (operation)
         {
             case TransactionOperation.Increment increment:
-                Decision<StoredCounter?, CounterOutcome> sum = Counter(increment.Name).Apply(counter => increment.Options.ApplyTo(counter, sharedClock.Latest));
+                Decision<StoredCounter?, CounterOutcome> sum = Counter(increment.Name)
+                    .Apply(counter => increment.Options.ApplyTo(counter, sharedClock.Latest));
                 return new OperationResult
                 {
                     Rejection = sum.IsEffective ? default : OperationRejection.OutOfRange,

@@ -44,7 +44,9 @@ internal static class CounterKind
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
 
     private static ReadOnlyMemory<byte> Write(StoredCounter? counter) =>
-        counter!.ExpiresAt is { } expiresAt ? (byte[])[.. Digits(counter.Value), .. Separator, .. Digits(expiresAt)] : Digits(counter.Value);
+        counter!.ExpiresAt is { } expiresAt
+            ? (byte[])[.. Digits(counter.Value), .. Separator, .. Digits(expiresAt)]
+            : Digits(counter.Value);
 
     private static byte[] Digits(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 

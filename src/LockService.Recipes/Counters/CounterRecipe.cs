@@ -65,8 +65,12 @@ internal sealed class CounterRecipe
             name,
             counter => options.ApplyTo(counter, _sharedClock.Latest),
             endsWrite: false,
-            static result =>
-                new IncrementResult(result.Outcome.Value!.Value, result.Outcome.Previous!.Value, result.IsEffective, result.Outcome.ExpiresIn),
+            static result => new IncrementResult(
+                result.Outcome.Value!.Value,
+                result.Outcome.Previous!.Value,
+                result.IsEffective,
+                result.Outcome.ExpiresIn
+            ),
             options.Key,
             cancellationToken
         );
@@ -97,7 +101,12 @@ internal sealed class CounterRecipe
         Task<CounterState?> Set() =>
             _documents.ChangeAsync(
                 name,
-                counter => new(condition.HoldsFor(counter), StoredCounter.New(value, ttl, _sharedClock.Latest), new CounterOutcome(value, null, ttl)),
+                counter =>
+                    new(
+                        condition.HoldsFor(counter),
+                        StoredCounter.New(value, ttl, _sharedClock.Latest),
+                        new CounterOutcome(value, null, ttl)
+                    ),
                 endsWrite: true,
                 result => result.IsEffective ? StateOf(name, result) : null,
                 key,
@@ -119,7 +128,8 @@ internal sealed class CounterRecipe
         Task<RemoveResult> Remove() =>
             _documents.ChangeAsync(
                 name,
-                counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content?.Value)),
+                counter =>
+                    new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content?.Value)),
                 endsWrite: true,
                 result =>
                     result switch

@@ -374,7 +374,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     private bool IsUsable([NotNullWhen(true)] CachedDocument? known) =>
-        known is not null && known.Session == Session && Clock.GetElapsedTime(known.At) < s_cacheLifetime && reader.CanInterpret(kind, known.Document.Content);
+        known is not null
+        && known.Session == Session
+        && Clock.GetElapsedTime(known.At) < s_cacheLifetime
+        && reader.CanInterpret(kind, known.Document.Content);
 
     /// <summary>Caches the state of the document after a read or a write.</summary>
     /// <param name="document">The state.</param>

@@ -22,13 +22,7 @@ internal class PlainPolicy<T>(QuotaClass updateClass) : IDocumentPolicy<T>
 
     public bool HasNode(T content) => content is not null;
 
-    public void AddChangeTo(
-        AtomicWrite write,
-        string path,
-        DocumentNode<T> before,
-        T after,
-        Func<T, ReadOnlyMemory<byte>> serialize
-    )
+    public void AddChangeTo(AtomicWrite write, string path, DocumentNode<T> before, T after, Func<T, ReadOnlyMemory<byte>> serialize)
     {
         ReadOnlyMemory<byte> data = after is null ? default : serialize(after);
         bool mayGrow = data.Length > AtomicWrite.AssumedPreviousBytes && before.Content is not null;

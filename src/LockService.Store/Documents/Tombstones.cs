@@ -92,7 +92,10 @@ internal sealed class Tombstones(
                     .Select(name => (Name: name.Item, Node: read.Data(name.Index)!))
                     .ToList();
                 nodes.ForEach(found => Inspect?.Invoke(found.Name, found.Node));
-                return nodes.Where(found => MayBeDeleted(found.Node)).Select(found => (found.Name, found.Node.Stat, IsObsolete(found.Node))).ToList();
+                return nodes
+                    .Where(found => MayBeDeleted(found.Node))
+                    .Select(found => (found.Name, found.Node.Stat, IsObsolete(found.Node)))
+                    .ToList();
             },
             cancellationToken
         );

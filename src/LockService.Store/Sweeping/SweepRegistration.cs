@@ -9,11 +9,7 @@ internal delegate void SweepSetup(Sweeps sweeps);
 internal static class SweepRegistration
 {
     /// <summary>Registers a method of a component as a sweep.</summary>
-    internal static void AddSweep<T>(
-        this IServiceCollection services,
-        string what,
-        Func<T, Func<CancellationToken, Task>> method
-    )
+    internal static void AddSweep<T>(this IServiceCollection services, string what, Func<T, Func<CancellationToken, Task>> method)
         where T : notnull =>
         services.AddSingleton<SweepSetup>(provider => sweeps => sweeps.Add(what, method(provider.GetRequiredService<T>())));
 

@@ -21,14 +21,11 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
     /// <summary>Registers a sweep. Runs of a sweep never overlap.</summary>
     /// <param name="what">A description for the log.</param>
     /// <param name="sweep">One run.</param>
-    internal void Add(string what, Func<CancellationToken, Task> sweep) =>
-        _all.Add(
-            new Sweep(what, async cancellationToken =>
+    internal void Add(string what, Func<CancellationToken, Task> sweep) => _all.Add(new Sweep(what, async cancellationToken =>
             {
                 await sweep(cancellationToken);
                 return null;
-            })
-        );
+            }));
 
     /// <summary>
     /// Registers a sweep that continues past permanent errors, such as znodes that it may not access, and returns those errors for the log.

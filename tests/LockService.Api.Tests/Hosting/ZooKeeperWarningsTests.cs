@@ -39,7 +39,9 @@ public sealed class ZooKeeperWarningsTests
         IReadOnlyList<FakeLogRecord> lines = await CheckAsync(srvr: "", envi: answer);
 
         Assert.Equal(isReported ? [LogLevel.Warning] : [], lines.Select(line => line.Level));
-        Assert.All(lines, line => Assert.Contains("heap of 247 MiB, but LockService:ZooKeeperMegabytes is 512.", line.Message, StringComparison.Ordinal));
+        Assert.All(lines, line =>
+            Assert.Contains("heap of 247 MiB, but LockService:ZooKeeperMegabytes is 512.", line.Message, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

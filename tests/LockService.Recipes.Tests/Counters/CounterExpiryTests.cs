@@ -202,7 +202,10 @@ public sealed class CounterExpiryTests
             }
 
             // Take the medians, because the first call and the refreshes of the quotas need reads.
-            Assert.Equal([1, 1], calls.GroupBy(call => call.Creates, call => call.RoundTrips).Select(counts => counts.Order().ElementAt(counts.Count() / 2)));
+            Assert.Equal(
+                [1, 1],
+                calls.GroupBy(call => call.Creates, call => call.RoundTrips).Select(counts => counts.Order().ElementAt(counts.Count() / 2))
+            );
         });
 
     [Fact]

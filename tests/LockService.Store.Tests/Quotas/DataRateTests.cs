@@ -97,11 +97,15 @@ public sealed class DataRateTests
     public Task Write_larger_than_the_burst_passes_once_and_delays_only_its_own_account() =>
         Scenario.RunAsync(async site =>
         {
-            Coordination instance = Start(site);
-            byte[] incompressible = new byte[6 * Rate];
-            new Random(1).NextBytes(incompressible);
+            // With twelve instances, each has a burst of 427 KiB, which is less than the largest value.
+            Coordination[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(site))];
+            Coordination instance = instances[0];
 
-            await AsAsync(Greedy, () => PutAsync(instance, incompressible));
+            // Create the directory first. A write that fails for lack of it has already counted against the rate.
+            Assert.NotNull(await PutAsync(instance, Json(1)));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            await AsAsync(Greedy, () => PutAsync(instance, new byte[512 * 1024]));
 
             Assert.NotNull(await TryAsync(Greedy, () => EnqueueAsync(instance, s_large)));
             await AsAsync(Modest, () => EnqueueAsync(instance, s_large));

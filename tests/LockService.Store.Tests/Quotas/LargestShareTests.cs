@@ -14,7 +14,10 @@ public sealed class LargestShareTests
     [InlineData(1, 0)]
     [InlineData(1, 3_600)]
     [InlineData(190, 0)]
-    public Task Principal_whose_leases_fill_the_largest_share_leaves_a_tenth_of_the_data_limit_to_others(int nameLength, int metadataBytes) =>
+    public Task Principal_whose_leases_fill_the_largest_share_leaves_a_tenth_of_the_data_limit_to_others(
+        int nameLength,
+        int metadataBytes
+    ) =>
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = [Start(), Start()];
@@ -24,7 +27,9 @@ public sealed class LargestShareTests
                 Ttl = TimeSpan.FromDays(1),
                 Metadata = new Dictionary<string, string> { ["m"] = new('x', metadataBytes) },
             };
-            QuotaExceededException share = await FillAsync(Greedy, i => instances[i % 2].Locks.AcquireAsync($"{i}".PadLeft(nameLength, 'l'), lease, default));
+            QuotaExceededException share = await FillAsync(Greedy, i =>
+                instances[i % 2].Locks.AcquireAsync($"{i}".PadLeft(nameLength, 'l'), lease, default)
+            );
             Assert.Equal("stored bytes of one principal", share.What);
 
             long stored = 0;
@@ -37,6 +42,12 @@ public sealed class LargestShareTests
             Assert.InRange(stored, full.Limit / 10, full.Limit);
 
             Coordination Start() =>
-                site.Start(options => options with { ZooKeeperMegabytes = 8, CallerSharePercent = CoordinationOptions.MaxCallerSharePercent });
+                site.Start(options =>
+                    options with
+                    {
+                        ZooKeeperMegabytes = 8,
+                        CallerSharePercent = CoordinationOptions.MaxCallerSharePercent,
+                    }
+                );
         });
 }

@@ -30,7 +30,8 @@ public static class ExpiringCounterChecker
         ArgumentNullException.ThrowIfNull(hadFault);
         var violations = new List<string>();
         ExpiringCounterCall[] done = [.. calls.Where(call => call.Outcome == CallOutcome.Done)];
-        ILookup<long, ExpiringCounterCall> incarnations = done.Where(call => call.Value is not null).ToLookup(call => call.Value!.Value / Stride);
+        ILookup<long, ExpiringCounterCall> incarnations = done.Where(call => call.Value is not null)
+            .ToLookup(call => call.Value!.Value / Stride);
         foreach (IGrouping<long, ExpiringCounterCall> seen in incarnations)
         {
             ExpiringCounterCall? creator = calls.FirstOrDefault(call => call.Id == seen.Key);

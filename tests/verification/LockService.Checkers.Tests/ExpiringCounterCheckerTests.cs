@@ -52,7 +52,11 @@ public sealed class ExpiringCounterCheckerTests
     private static IEnumerable<string> Check(params ExpiringCounterCall[] calls) =>
         ExpiringCounterChecker.Check(calls, _ => TimeSpan.Zero, (_, _) => false).Violations;
 
-    private static ExpiringCounterCall Increment(long id, int at, long value) => Read(id, at, value) with { Ttl = TimeSpan.FromMilliseconds(100) };
+    private static ExpiringCounterCall Increment(long id, int at, long value) =>
+        Read(id, at, value) with
+        {
+            Ttl = TimeSpan.FromMilliseconds(100),
+        };
 
     private static ExpiringCounterCall Read(long id, int at, long? value) =>
         new(id, Ttl: null, TimeSpan.FromMilliseconds(at), TimeSpan.FromMilliseconds(at + 5), CallOutcome.Done, value);

@@ -1,10 +1,10 @@
-using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Responses;
+using LockService.Api.Settings;
 using LockService.Contracts;
 using LockService.Contracts.Preview.Groups;
 using LockService.Recipes.Preview.Groups;

@@ -1,4 +1,3 @@
-using LockService.Api.Settings;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Locks;
@@ -6,6 +5,7 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Responses;
+using LockService.Api.Settings;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.Once;

@@ -46,7 +46,11 @@ internal static class TransactionTranslation
                     Ttl = CounterTranslation.ToTtl(increment.TtlMs),
                 }
             ),
-            { SetCounter: { } set } => new TransactionOperation.SetCounter(set.Counter, set.Value!.Value, CounterTranslation.ToTtl(set.TtlMs)),
+            { SetCounter: { } set } => new TransactionOperation.SetCounter(
+                set.Counter,
+                set.Value!.Value,
+                CounterTranslation.ToTtl(set.TtlMs)
+            ),
             { Enqueue: { } enqueue } => new TransactionOperation.Enqueue(
                 enqueue.Queue,
                 [.. enqueue.ToRequest().All.Select(message => message.ToRecipe())]
@@ -67,8 +71,12 @@ internal static class TransactionTranslation
     internal static JsonText ToReply(this TransactionOperationRequest operation, OperationResult result) =>
         operation switch
         {
-            { Increment: { } increment } => Json(new IncrementReply(increment.Counter, result.Value!.Value, result.Previous!.Value, result.ExpiresIn?.ToMilliseconds())),
-            { SetCounter: { } set } => Json(new CounterReply(set.Counter, result.Value!.Value, result.Version, result.ModifiedAt, result.ExpiresIn?.ToMilliseconds())),
+            { Increment: { } increment } => Json(
+                new IncrementReply(increment.Counter, result.Value!.Value, result.Previous!.Value, result.ExpiresIn?.ToMilliseconds())
+            ),
+            { SetCounter: { } set } => Json(
+                new CounterReply(set.Counter, result.Value!.Value, result.Version, result.ModifiedAt, result.ExpiresIn?.ToMilliseconds())
+            ),
             { Enqueue: { } enqueue } => Json(enqueue.ToRequest().ToReply(result.MessageIds!)),
             { Ack: { } ack } => Json(new AckReply(ack.LeaseIds.Distinct(StringComparer.Ordinal).Count(), [])),
             { PutConfig: not null } => Json(result.Config!.ToReply()),

@@ -60,7 +60,12 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
         {
             if (ttl is not null)
             {
-                var options = new IncrementOptions { Initial = id * ExpiringCounterChecker.Stride, Ttl = ttl, Key = key };
+                var options = new IncrementOptions
+                {
+                    Initial = id * ExpiringCounterChecker.Stride,
+                    Ttl = ttl,
+                    Key = key,
+                };
                 return (await counters.IncrementAsync(Name, options, aborted)).Value;
             }
 
@@ -70,8 +75,7 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
         }
     }
 
-    private Task<Answer<bool>> ReclaimAsync() =>
-        _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+    private Task<Answer<bool>> ReclaimAsync() => _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
         {
             await service.Counters.ReclaimAsync(aborted);
             return new Answer<bool>(Answer<bool>.Ok);
