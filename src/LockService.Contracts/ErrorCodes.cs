@@ -37,7 +37,7 @@ public static class ErrorCodes
     /// <summary>409. The data stored under this name cannot be read, because another program or a newer version wrote it.</summary>
     public const string WrongKind = "wrong-kind";
 
-    /// <summary>409. Another principal is using this member or participant name. The request was not applied.</summary>
+    /// <summary>409. Another principal is using this member name. The request was not applied.</summary>
     public const string NameTaken = "name-taken";
 
     /// <summary>409. An earlier request with the same idempotency key is still in progress. This request was not applied.</summary>

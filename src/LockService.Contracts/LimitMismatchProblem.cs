@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace LockService.Contracts;
 
-/// <summary>The request's limit, number of parties or number of partitions differs from the value that is in effect.</summary>
+/// <summary>The request's limit or number of partitions differs from the value that is in effect.</summary>
 public sealed record LimitMismatchProblem : Problem
 {
     /// <summary>The value that is in effect.</summary>

@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Preview;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Queues;
@@ -106,11 +107,12 @@ public sealed class UnknownFieldTests
     [Fact]
     public void Two_reads_of_a_record_with_unknown_fields_are_equal()
     {
-        DeliveryRecord first = Read(DeliveryRecordJson.Default.DeliveryRecord);
-        DeliveryRecord second = Read(DeliveryRecordJson.Default.DeliveryRecord);
+        CompletedRun first = Read(LeaseRecordJson.Default.CompletedRun);
+        CompletedRun second = Read(LeaseRecordJson.Default.CompletedRun);
 
+        Assert.NotNull(first.UnknownFields);
         Assert.Equal(first, second);
-        Assert.NotEqual(first, second with { DeliveryCount = first.DeliveryCount + 1 });
+        Assert.NotEqual(first, second with { Owner = "another" });
     }
 
     [Fact]

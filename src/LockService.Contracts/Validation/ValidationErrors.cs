@@ -16,22 +16,4 @@ public static class ValidationErrors
 
     /// <summary>An error in one field, which is given by its property name or by a JSON path relative to the validated object.</summary>
     internal static ValidationResult For(string field, string message) => new(message, [field]);
-
-    /// <summary>Reports every name that occurs earlier in the list.</summary>
-    /// <param name="names">The names; null items are skipped.</param>
-    /// <param name="fieldAt">Returns the JSON path of the name at an index.</param>
-    internal static IEnumerable<ValidationResult> Duplicates(IEnumerable<string?> names, Func<int, string> fieldAt)
-    {
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        int index = 0;
-        foreach (string? name in names)
-        {
-            if (name is not null && !seen.Add(name))
-            {
-                yield return For(fieldAt(index), $"must be unique, but {Quote(name)} is given more than once.");
-            }
-
-            index++;
-        }
-    }
 }

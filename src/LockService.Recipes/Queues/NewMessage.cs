@@ -1,11 +1,10 @@
 using LockService.Recipes.Queues.Storage;
-using LockService.Store;
 
 namespace LockService.Recipes.Queues;
 
 /// <summary>A message to enqueue.</summary>
 /// <param name="Body">UTF-8 JSON, at most 256 KiB.</param>
-public sealed record NewMessage(ReadOnlyMemory<byte> Body) : StoredRecord
+public sealed record NewMessage(ReadOnlyMemory<byte> Body)
 {
     private const int MaxMessages = 100;
     private const int MaxBodyBytes = 256 * 1024;
