@@ -1,13 +1,10 @@
-import { MAX_TIMER_MS, onAbort } from "./clock.js";
+import { MAX_TIMER_MS, now, onAbort } from "./clock.js";
 import type { TlsFiles } from "./credentials.js";
 
 /** Ends an attempt or a stream. A healthy instance sends a response or a heartbeat within 3 s. */
 export const MAX_SILENCE_MS = 8_000;
 
 const NEWLINE = 0x0a;
-
-/** The upload rate that the client assumes when it cannot observe an upload's progress: 32 KiB/s. */
-export const MIN_UPLOAD_BYTES_PER_MS = 32.768;
 
 export interface HttpRequest {
   url: string;
@@ -26,7 +23,7 @@ export interface HttpResponse {
 export type CompleteResponse = Omit<HttpResponse, "body"> & { body: Uint8Array };
 
 export interface Transport {
-  /** Sends one request without following redirects, and reports its progress to `attempt`. */
+  /** Sends one request without following redirects, and tells `attempt` when it begins to send. */
   send(request: HttpRequest, attempt: Attempt): Promise<HttpResponse>;
   /** Makes later requests to this URL use new connections. `fetch` cannot do that. */
   dropConnections?(baseUrl: string): void;
@@ -44,11 +41,13 @@ export class Attempt {
   /** False while the client is still getting its token. */
   hasCredential = false;
   timedOut = false;
+  /** When the service last showed that the request was still waiting. */
+  lastHeartbeatAt: number | undefined;
 
   constructor(responseTimeoutMs: number, signal: AbortSignal | undefined) {
     this.#responseTimeoutMs = responseTimeoutMs;
     this.#unsubscribe = onAbort(signal, (reason) => this.#controller.abort(reason));
-    this.restartTimer(responseTimeoutMs);
+    this.#restartTimer(responseTimeoutMs);
   }
 
   get signal(): AbortSignal {
@@ -60,29 +59,28 @@ export class Attempt {
     return this.signal.aborted && !this.timedOut;
   }
 
-  /**
-   * Call before sending each part of the request. Restarts the response timeout, extended by `uploadAllowanceMs` for bytes that may
-   * still be in the socket's buffer.
-   */
-  sending(uploadAllowanceMs: number): void {
+  /** Call before sending the request. Restarts the response timeout. */
+  sending(): void {
     this.mayHaveBeenSent = true;
-    this.restartTimer(this.#responseTimeoutMs + uploadAllowanceMs);
+    this.#restartTimer(this.#responseTimeoutMs);
   }
 
   /** Yields the response body, and times out if no data arrives for `MAX_SILENCE_MS`. Time spent in the reader does not count. */
   async *read(response: HttpResponse): AsyncGenerator<Uint8Array, void, undefined> {
-    this.restartTimer(MAX_SILENCE_MS);
+    this.#restartTimer(MAX_SILENCE_MS);
     for await (const chunk of response.body) {
       clearTimeout(this.#timer);
       yield chunk;
-      this.restartTimer(MAX_SILENCE_MS);
+      this.#restartTimer(MAX_SILENCE_MS);
     }
   }
 
   async readAll(response: HttpResponse): Promise<CompleteResponse> {
+    const hasHeartbeats = response.status === 202 && response.header("Preference-Applied")?.includes("heartbeat");
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.read(response)) {
       chunks.push(chunk);
+      this.lastHeartbeatAt = hasHeartbeats ? now() : undefined;
     }
 
     const body = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0));
@@ -92,11 +90,10 @@ export class Attempt {
       position += chunk.length;
     }
 
-    const hasHeartbeats = response.status === 202 && response.header("Preference-Applied")?.includes("heartbeat");
     return hasHeartbeats ? afterHeartbeats(body) : { ...response, body };
   }
 
-  restartTimer(ms: number): void {
+  #restartTimer(ms: number): void {
     clearTimeout(this.#timer);
     if (!this.signal.aborted) {
       this.#timer = setTimeout(

@@ -1,10 +1,8 @@
 import { checkCallback, rejectCallback } from "./arguments.js";
-import { Barriers } from "./barriers.js";
 import { Config } from "./config.js";
 import { Counters } from "./counters.js";
 import { type CampaignOptions, Elections, type LeaderTask } from "./elections.js";
 import type { Schemas } from "./errors.js";
-import { Fences } from "./fences.js";
 import { Groups } from "./groups.js";
 import { LeaseManager } from "./lease-manager.js";
 import { type LockLease, type LockOptions, Locks } from "./locks.js";
@@ -13,7 +11,6 @@ import { type ClientOptions, resolveOptions } from "./options.js";
 import { Queues } from "./queues.js";
 import { RateLimits } from "./rate-limits.js";
 import { Requester } from "./requester.js";
-import { Schedules } from "./schedules.js";
 import { Semaphores } from "./semaphores.js";
 import { transact, type Transaction } from "./transactions.js";
 
@@ -29,20 +26,14 @@ export class Client implements AsyncDisposable {
   readonly elections: Elections;
   /** @beta A preview feature, whose API may change in a minor release. */
   readonly groups: Groups;
-  /** @beta A preview feature, whose API may change in a minor release. */
-  readonly barriers: Barriers;
   readonly counters: Counters;
   readonly queues: Queues;
-  /** @beta A preview feature, whose API may change in a minor release. */
-  readonly schedules: Schedules;
   /** @beta A preview feature, whose API may change in a minor release. */
   readonly rateLimits: RateLimits;
   /** @beta A preview feature, whose API may change in a minor release. */
   readonly config: Config;
   /** @beta A preview feature, whose API may change in a minor release. */
   readonly once: Once;
-  /** @beta A preview feature, whose API may change in a minor release. */
-  readonly fences: Fences;
   readonly #requester: Requester;
   readonly #leases: LeaseManager;
 
@@ -62,19 +53,17 @@ export class Client implements AsyncDisposable {
     this.semaphores = new Semaphores(requester, leases, owner);
     this.elections = new Elections(requester, leases, owner);
     this.groups = new Groups(requester, leases, owner);
-    this.barriers = new Barriers(requester, owner);
     this.counters = new Counters(requester);
     this.queues = new Queues(requester, leases, owner);
-    this.schedules = new Schedules(requester);
     this.rateLimits = new RateLimits(requester);
     this.config = new Config(requester);
     this.once = new Once(requester, leases, owner);
-    this.fences = new Fences(requester);
   }
 
   /**
    * Acquires a lock, and renews it in the background until the lease is released. Shorthand for `locks.acquire`.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    */
   async lock(name: string, options?: LockOptions): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
@@ -85,6 +74,7 @@ export class Client implements AsyncDisposable {
    * Acquires a lock, runs `callback`, releases the lock, and returns the callback's result. The callback should stop when `lease.signal`
    * is aborted, which happens when the lock is lost or `options.signal` is aborted.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    * @throws LeaseLost if the lock was lost before the callback finished. If the callback threw, its error is the `cause`.
    */
   async withLock<T>(name: string, callback: (lease: LockLease) => Promise<T> | T, options?: LockOptions): Promise<T> {

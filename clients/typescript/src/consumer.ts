@@ -21,9 +21,6 @@ const STOPPING_TIMEOUT_MS = 10_000;
 /** How long a stopping consumer waits for a handler that it has cancelled. */
 const CANCELLATION_MS = 3_000;
 
-/** The backoff after a message's first failure, if neither the queue nor the options set one. It doubles each time. */
-const DEFAULT_BACKOFF_MS = 1_000;
-
 /** The service stores at most this many characters of a failure reason. */
 const MAX_REASON_LENGTH = 1_000;
 
@@ -43,7 +40,7 @@ export interface ConsumeOptions {
   leaseMs?: number;
   /**
    * The delay before a message is redelivered after its handler failed, up to 7 days. By default the delay doubles with each failure,
-   * starting at the queue's `backoffMs` or else at 1 s.
+   * starting at the queue's `backoffMs` (1 s unless set).
    */
   retryDelayMs?: number;
   /**
@@ -68,7 +65,8 @@ export async function returnAbandoned(requester: Requester, queue: string, repla
     const leaseIds = readMessages(await replay()).map((message) => message.leaseId);
     if (leaseIds.length > 0) {
       const signal = AbortSignal.timeout(STOPPING_TIMEOUT_MS);
-      await requester.send({ method: "POST", path: resourcePath("queues", queue, "nack"), body: { leaseIds, delayMs: 0 }, signal });
+      const path = resourcePath("queues", queue, "nack");
+      await requester.send({ method: "POST", path, body: { leaseIds, delayMs: 0 }, signal, endsLeases: true });
     }
   } catch {
     // The messages are redelivered when their leases expire.
@@ -155,7 +153,14 @@ export class Consumer<T> {
     // The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
     // estimate leaves too little lease time, so the leases are extended before the handlers start.
     let leasedAt = now();
-    const response = await this.#requester.send({ ...request, waitMs: POLL_MS, retryForever: true, signal, onAbandoned });
+    const response = await this.#requester.send({
+      ...request,
+      waitMs: POLL_MS,
+      retryForever: true,
+      requestsLease: true,
+      signal,
+      onAbandoned,
+    });
     let messages = readMessages<T>(response);
     if (messages.length > 0 && now() - leasedAt > this.#leaseMs / 10) {
       try {
@@ -192,8 +197,7 @@ export class Consumer<T> {
       void this.#report(error, message);
       const reason = [...describe(error)].slice(0, MAX_REASON_LENGTH).join("");
       const delayMs = error instanceof HandlerCancelled ? 0 : this.#options.retryDelayMs;
-      const backoff = delayMs === undefined ? { defaultBackoffMs: DEFAULT_BACKOFF_MS } : { delayMs };
-      settlement = this.#post("nack", { leaseIds: [leaseId], ...backoff, reason });
+      settlement = this.#post("nack", { leaseIds: [leaseId], delayMs, reason });
     }
 
     try {
@@ -239,7 +243,7 @@ export class Consumer<T> {
     const detail = "The consumer stopped before the service confirmed the ack or nack.";
     const stopTimer = this.#afterStopping(STOPPING_TIMEOUT_MS, () => controller.abort(toError(clientProblem("outcome-unknown", detail))));
     try {
-      await this.#requester.send({ ...request, retryTooManyRequests: true, signal: controller.signal });
+      await this.#requester.send({ ...request, endsLeases: true, retryTooManyRequests: true, signal: controller.signal });
     } finally {
       stopTimer();
     }

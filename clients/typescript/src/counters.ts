@@ -1,6 +1,6 @@
 import { checkExactIntegers, checkOptions, checkString, type Int64 } from "./arguments.js";
 import type { Schemas } from "./errors.js";
-import { checkFields, INCREMENT } from "./fields.js";
+import { checkFields, INCREMENT, SET_COUNTER } from "./fields.js";
 import { Listing, type ListOptions, type Page } from "./listing.js";
 import { conditionHeaders, type Conditions, resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
@@ -20,6 +20,8 @@ export interface IncrementOptions {
   max?: Int64;
   /** The value of a counter that does not exist yet. Default: 0. */
   initial?: Int64;
+  /** If this call creates the counter, the time after which it is deleted: 1 ms to 400 days. An existing counter keeps its expiry. */
+  ttlMs?: number;
 }
 
 /** A range of values to wait for. */
@@ -51,10 +53,14 @@ export class Counters {
     return { ...reply, value: BigInt(reply.value), previous: BigInt(reply.previous) };
   }
 
-  /** Sets the counter's value. @throws PreconditionFailed */
-  async set(name: string, value: Int64, conditions: Conditions = {}, reason?: string): Promise<Counter> {
+  /**
+   * Sets the counter's value. The counter is deleted after `ttlMs` (1 ms to 400 days), and without that option it never expires.
+   * @throws PreconditionFailed
+   */
+  async set(name: string, value: Int64, options: Conditions & { ttlMs?: number } = {}, reason?: string): Promise<Counter> {
     const path = resourcePath("counters", name);
-    const body = checkExactIntegers({ value });
+    const { ttlMs, ...conditions } = checkFields(options, SET_COUNTER);
+    const body = checkExactIntegers({ value, ttlMs });
     return toCounter(await this.#requester.json({ method: "PUT", path, query: { reason }, body, headers: conditionHeaders(conditions) }));
   }
 

@@ -29,7 +29,8 @@ export class Elections {
   }
 
   /**
-   * Becomes the leader, and stays the leader until the lease is released or lost. The lease's fencing token is the term.
+   * Becomes the leader, and stays the leader until the lease is released or lost. The lease's fencing token is the term, and
+   * releasing the lease resigns.
    * @throws NotElected if another candidate still leads after `waitMs`, which is 0 by default.
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Leadership> {
@@ -75,12 +76,6 @@ export class Elections {
   async proclaim(leadership: Leadership, value: unknown): Promise<void> {
     const path = resourcePath("elections", checkLease(leadership).grant.name, "proclaim");
     await this.#leases.sendAsHolder(leadership, { path, body: { value } });
-  }
-
-  /** Gives up leadership. It passes to `successor` if that candidate is waiting, and otherwise to the first waiting candidate. */
-  async resign(leadership: Leadership, successor?: string): Promise<void> {
-    const path = resourcePath("elections", checkLease(leadership).grant.name, "resign");
-    await this.#leases.releaseWith(leadership, { path, body: { successor } });
   }
 
   /** Revokes the current leader's lease. Stop the leader first, since it may not notice at once. */

@@ -22,6 +22,9 @@ export class ServiceError<P extends Schemas["Problem"] = Schemas["Problem"]> ext
 /** The lock was held by another client for the whole wait. `problem.holders` lists the holders. */
 export class LockHeld extends ServiceError<Schemas["LockHeldProblem"]> {}
 
+/** Another client has run the job that a lock with `minHoldMs` guards, so skip this run. `problem.owner` names that client. */
+export class AlreadyRan extends ServiceError<Schemas["AlreadyRanProblem"]> {}
+
 /** The semaphore had too few free permits for the whole wait. */
 export class NoPermits extends ServiceError<Schemas["NoPermitsProblem"]> {}
 
@@ -30,12 +33,6 @@ export class NotElected extends ServiceError<Schemas["NotElectedProblem"]> {}
 
 /** The rate limit is exhausted. `problem.retryAfterMs` says when to try again. */
 export class RateLimited extends ServiceError<Schemas["RateLimitedProblem"]> {}
-
-/** Not all participants arrived in time, or the barrier was broken. */
-export class BarrierIncomplete extends ServiceError<Schemas["BarrierIncompleteProblem"]> {}
-
-/** A higher fencing token has already passed the fence. Do not write. */
-export class StaleToken extends ServiceError<Schemas["StaleTokenProblem"]> {}
 
 /** The resource or message does not exist. */
 export class NotFound extends ServiceError {}

@@ -48,15 +48,8 @@ export const LOCK: LeaseFields<"AcquireRequest"> = {
   minHoldMs: "integer",
   maxHoldMs: "integer",
 };
-export const MULTI_LOCK: Omit<LeaseFields<"MultiAcquireRequest">, "locks"> = {
-  ...LEASE,
-  ...HOLDER,
-  waitMs: "number",
-  lockDelayMs: "integer",
-};
-export const LOCK_ENTRY: Fields<"LockToAcquire"> = { name: "string", mode: "string" };
 export const PERMITS: LeaseFields<"AcquirePermitsRequest"> = { ...QUEUED_LEASE, ...HOLDER, permits: "integer", limit: "integer" };
-export const SEMAPHORE: Fields<"SetSemaphoreRequest"> = { limit: "integer", members: "array" };
+export const SEMAPHORE: Fields<"SetSemaphoreRequest"> = { limit: "integer" };
 export const CAMPAIGN: LeaseFields<"CampaignRequest"> = { ...QUEUED_LEASE, candidate: "string", value: "any" };
 export const JOIN: LeaseFields<"JoinRequest"> = { ...LEASE, member: "string", data: "any", weight: "integer" };
 export const ASSIGNMENT: Omit<Fields<"AssignmentRequest">, "leaseId"> = {
@@ -66,14 +59,12 @@ export const ASSIGNMENT: Omit<Fields<"AssignmentRequest">, "leaseId"> = {
   waitMs: "number",
 };
 export const ONCE: Record<string, FieldType> = { ttlMs: "integer", leaseMs: "integer", waitMs: "number", signal: "any" };
-export const ARRIVE: Fields<"ArriveRequest", "signal"> = {
-  participant: "string",
-  parties: "integer",
-  data: "any",
-  waitMs: "number",
-  signal: "any",
+export const INCREMENT: Fields<"IncrementRequest"> = { by: "int64", min: "int64", max: "int64", initial: "int64", ttlMs: "integer" };
+export const SET_COUNTER: Omit<Fields<"SetCounterRequest", "ifMatch" | "ifNoneMatch">, "value"> = {
+  ttlMs: "integer",
+  ifMatch: "string",
+  ifNoneMatch: "string",
 };
-export const INCREMENT: Fields<"IncrementRequest"> = { by: "int64", min: "int64", max: "int64", initial: "int64" };
 
 export const MESSAGE: Fields<"NewMessage"> = {
   body: "any",
@@ -84,9 +75,9 @@ export const MESSAGE: Fields<"NewMessage"> = {
   groupId: "string",
 };
 export const DEQUEUE: Fields<"DequeueRequest"> = { max: "integer", waitMs: "number", leaseMs: "integer", owner: "string" };
-export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { delayMs: "integer", defaultBackoffMs: "integer", reason: "string" };
+export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { delayMs: "integer", reason: "string" };
 export const MESSAGE_CHANGE: Fields<"ChangeMessageRequest"> = { delayMs: "integer", priority: "integer" };
-export const REDRIVE: Fields<"RedriveRequest", "reason"> = { max: "integer", messageIds: "array", reason: "string" };
+export const REDRIVE: Fields<"RedriveRequest", "reason"> = { messageIds: "array", reason: "string" };
 export const QUEUE: Fields<"SetQueueRequest"> = {
   maxLength: "integer",
   maxDeliveries: "integer",
@@ -96,23 +87,12 @@ export const QUEUE: Fields<"SetQueueRequest"> = {
   deduplicate: "string",
   deduplicationWindowMs: "integer",
 };
-export const SCHEDULE: Fields<"SetScheduleRequest"> = {
-  queue: "string",
-  message: "object",
-  cron: "string",
-  timeZone: "string",
-  everyMs: "integer",
-  missed: "string",
-};
 
 export const TAKE: Fields<"TakeRateLimitRequest"> = {
   cost: "int64",
   limit: "int64",
   burst: "int64",
   windowMs: "integer",
-  period: "string",
-  timeZone: "string",
   waitMs: "number",
 };
-export const TAKE_ENTRY: Fields<"RateLimitToTake"> = { ...TAKE, name: "string" };
 export const TRANSACTION: Fields<"TransactionRequest"> = { if: "array", then: "array", else: "array" };

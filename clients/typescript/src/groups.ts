@@ -41,7 +41,7 @@ export class Groups {
   async assignment(membership: Membership, request: Omit<Schemas["AssignmentRequest"], "leaseId">): Promise<Schemas["AssignmentReply"]> {
     const path = resourcePath("groups", checkLease(membership).grant.name, "assignment");
     const { waitMs, ...body } = checkFields(request, ASSIGNMENT);
-    return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal: membership.signal }));
+    return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal: membership.signal, requestsLease: true }));
   }
 
   /** Revokes a member's lease. Stop the member first, since it may not notice at once. */

@@ -149,7 +149,7 @@ export class LeaseManager implements LeaseOperations {
     return this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
   }
 
-  /** Stops renewing a lease that its holder has ended with another request, such as a resignation or a transaction. */
+  /** Stops renewing a lease that its holder has ended with another request, such as a transaction. */
   forget(lease: Lease): void {
     lease.confirmReleased();
     this.#renewer.remove(lease);
@@ -192,7 +192,15 @@ export class LeaseManager implements LeaseOperations {
     const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, path, reopenPath));
     for (let remainingMs = waitMs; ; remainingMs = waitMs && Math.max(0, waitEnd - now())) {
       try {
-        const response = await this.#requester.send({ method: "POST", path, body, waitMs: remainingMs, signal, onAbandoned });
+        const response = await this.#requester.send({
+          method: "POST",
+          path,
+          body,
+          waitMs: remainingMs,
+          signal,
+          onAbandoned,
+          requestsLease: true,
+        });
         const reply = readJson<G>(response);
         if (!reply?.leaseId) {
           return { reply };
@@ -245,7 +253,8 @@ export class LeaseManager implements LeaseOperations {
     }
 
     try {
-      await this.#requester.send({ method: "POST", path: reopenPath, body: { leaseId, reopen: true }, signal: AbortSignal.timeout(ttlMs) });
+      const body = { leaseId, reopen: true };
+      await this.#requester.send({ method: "POST", path: reopenPath, body, signal: AbortSignal.timeout(ttlMs), endsLeases: true });
     } catch {
       // The lease has already ended, or the service is unavailable and the lease will expire.
     }
@@ -263,7 +272,7 @@ export class LeaseManager implements LeaseOperations {
         route,
         body: { leaseIds: [leaseId] },
         signal: AbortSignal.timeout(Math.ceil(remainingMs)),
-        idempotent: true,
+        endsLeases: true,
         retryTooManyRequests: true,
       });
       // If the release was retried, "lost" may only mean that the first attempt already released the lease.

@@ -1,7 +1,7 @@
-import { checkExactIntegers, checkString, rejectCallback, typeName } from "./arguments.js";
+import { checkExactIntegers, rejectCallback } from "./arguments.js";
 import type { Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
-import { checkFields, LOCK, LOCK_ENTRY, MULTI_LOCK } from "./fields.js";
+import { checkFields, LOCK } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
@@ -9,7 +9,6 @@ import { resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type LockOptions = LeaseOptions & Omit<Schemas["AcquireRequest"], "waitMs">;
-export type MultiLockOptions = LeaseOptions & Omit<Schemas["MultiAcquireRequest"], "waitMs" | "locks">;
 export type LockLease = Lease<Schemas["LeaseReply"]>;
 
 /** Distributed locks. A lock has one exclusive holder or any number of shared holders. */
@@ -28,34 +27,17 @@ export class Locks {
   /**
    * Acquires a lock, and renews it in the background until the lease is released.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    */
   async acquire(name: string, options: LockOptions = {}): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
     return this.#leases.acquire(resourcePath("locks", name, "acquire"), { owner: this.#owner, ...checkFields(options, LOCK) });
   }
 
-  /**
-   * Acquires several locks under one lease, all or none. Such calls cannot deadlock with each other, whatever the order of the names.
-   * @throws LockHeld
-   */
-  async acquireAll(
-    locks: readonly (string | Schemas["LockToAcquire"])[],
-    options: MultiLockOptions = {},
-  ): Promise<Lease<Schemas["MultiLeaseReply"]>> {
-    rejectCallback(arguments);
-    if (!Array.isArray(locks)) {
-      throw new TypeError(`locks must be an array, but got ${typeName(locks)}.`);
-    }
-
-    const entries = locks.map((lock) => (typeof lock === "object" ? checkFields(lock, LOCK_ENTRY) : { name: checkString("name", lock) }));
-    const request = { owner: this.#owner, ...checkFields(options, MULTI_LOCK), locks: entries };
-    return this.#leases.acquire("/v1/multilocks/acquire", request);
-  }
-
   /** Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. */
   async reopen(lease: LockLease): Promise<void> {
     const path = resourcePath("locks", checkLease(lease).grant.name, "release");
-    await this.#leases.releaseWith(lease, { path, body: { reopen: true } });
+    await this.#leases.releaseWith(lease, { path, body: { reopen: true }, endsLeases: true });
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */

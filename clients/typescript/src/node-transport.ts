@@ -4,13 +4,8 @@ import { BlockList, isIP, type Socket } from "node:net";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
 import { getProxyForUrl } from "proxy-from-env";
-import { type Attempt, type HttpRequest, type HttpResponse, MIN_UPLOAD_BYTES_PER_MS, type Transport } from "./attempt.js";
+import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { onAbort } from "./clock.js";
-
-const CHUNK_BYTES = 64 * 1024;
-
-/** A write completes when the data is in the socket buffer, not when it has arrived. This is the longest wait for buffers to drain. */
-const MAX_DRAIN_MS = 15_000;
 
 const localAddresses = new BlockList();
 localAddresses.addSubnet("127.0.0.0", 8);
@@ -42,6 +37,7 @@ export function createNodeTransport(): Transport {
   };
 }
 
+/** An agent opens a connection for every concurrent request, so waiting calls never delay a renewal or a release. */
 function createAgent(url: URL): http.Agent {
   const options = { keepAlive: true };
   const proxy = isLoopback(url.hostname) ? "" : getProxyForUrl(url.origin);
@@ -70,7 +66,6 @@ function send(
     // An agent pools connections by their TLS options, so a new certificate gets new connections.
     const options = { method, agent, headers: { ...headers, ...length } };
     const request = url.protocol === "https:" ? https.request(url, { ...options, ...tls }) : http.request(url, options);
-    const drainMs = Math.min(body.length / MIN_UPLOAD_BYTES_PER_MS, MAX_DRAIN_MS);
     let response: http.IncomingMessage | undefined;
 
     const fail = (error: unknown) => {
@@ -81,18 +76,10 @@ function send(
       }
     };
 
-    // The body is written in chunks so that each completed write restarts the inactivity timer.
-    const writeFrom = (position: number) => {
-      if (response || request.destroyed) {
-        return;
-      }
-
-      attempt.sending(drainMs);
-      const end = position + CHUNK_BYTES;
-      if (end >= body.length) {
-        request.end(body.subarray(position));
-      } else {
-        request.write(body.subarray(position, end), (error) => error ?? writeFrom(end));
+    const write = () => {
+      if (!request.destroyed) {
+        attempt.sending();
+        request.end(body);
       }
     };
 
@@ -106,9 +93,9 @@ function send(
     // Nothing is written before the connection is established, so a failure up to that point cannot have changed anything.
     request.once("socket", (socket: Socket & { secureConnecting?: boolean }) => {
       if (socket.secureConnecting || socket.connecting) {
-        socket.once(socket.secureConnecting ? "secureConnect" : "connect", () => writeFrom(0));
+        socket.once(socket.secureConnecting ? "secureConnect" : "connect", write);
       } else {
-        writeFrom(0);
+        write();
       }
     });
     request.once("response", (incoming) => {

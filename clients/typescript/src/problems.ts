@@ -1,6 +1,6 @@
 import type { CompleteResponse } from "./attempt.js";
 import {
-  BarrierIncomplete,
+  AlreadyRan,
   Forbidden,
   LeaseLost,
   LockHeld,
@@ -12,7 +12,6 @@ import {
   RateLimited,
   type Schemas,
   ServiceError,
-  StaleToken,
   Unauthorized,
   Unavailable,
 } from "./errors.js";
@@ -20,11 +19,10 @@ import { hideField, parseJson } from "./json.js";
 
 const ERRORS_BY_CODE: Record<string, new (problem: any) => ServiceError> = {
   "lock-held": LockHeld,
+  "already-ran": AlreadyRan,
   "no-permits": NoPermits,
   "not-elected": NotElected,
   "rate-limited": RateLimited,
-  "barrier-incomplete": BarrierIncomplete,
-  "stale-token": StaleToken,
   "not-found": NotFound,
   "message-not-found": NotFound,
   "precondition-failed": PreconditionFailed,
@@ -37,14 +35,11 @@ const ERRORS_BY_CODE: Record<string, new (problem: any) => ServiceError> = {
   unreachable: Unavailable,
 };
 
-/** For responses from gateways, which have no problem code. */
-const ERRORS_BY_STATUS: Record<number, new (problem: any) => ServiceError> = { 502: Unavailable, 503: Unavailable, 504: Unavailable };
-
 /** The codes with which the service reports that a wait elapsed before its condition was met. */
 const WAIT_TIMEOUT_CODES = new Set(["lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members"]);
 
 export function toError(problem: Schemas["Problem"]): ServiceError {
-  return new (ERRORS_BY_CODE[problem.code] ?? ERRORS_BY_STATUS[problem.status] ?? ServiceError)(problem);
+  return new (ERRORS_BY_CODE[problem.code] ?? (isInstanceFailure(problem) ? Unavailable : ServiceError))(problem);
 }
 
 /** A problem that the client detected itself. */
@@ -53,17 +48,28 @@ export function clientProblem(code: string, detail: string, status = 0): Schemas
 }
 
 /** Whether the service is unavailable or overloaded, so that the same request may succeed later. */
-export function isTransient({ code, status }: Schemas["Problem"]): boolean {
-  if (status === 429) {
-    return code !== "rate-limited";
-  }
-
-  return ["unreachable", "outcome-unknown", "idempotency-in-progress"].includes(code) || (status >= 502 && status <= 504);
+export function isTransient(problem: Schemas["Problem"]): boolean {
+  const { code, status } = problem;
+  return (
+    isInstanceFailure(problem) ||
+    (status === 429 && code !== "rate-limited") ||
+    ["outcome-unknown", "idempotency-in-progress"].includes(code)
+  );
 }
 
 /** Whether another instance may do better. */
-export function isInstanceFailure({ code, status }: Schemas["Problem"]): boolean {
-  return code === "unreachable" || (status >= 502 && status <= 504);
+export function isInstanceFailure(problem: Schemas["Problem"]): boolean {
+  return problem.code === "unreachable" || (problem.status >= 502 && problem.status <= 504) || isFromProxy(problem);
+}
+
+/** Whether the request may have been applied despite this error response. A proxy's status says nothing about the request. */
+export function leavesOutcomeUnknown(problem: Schemas["Problem"]): boolean {
+  return isFromProxy(problem) || problem.status === 504 || problem.code === "idempotency-in-progress";
+}
+
+/** Browsers report a redirect as status 0. */
+function isFromProxy({ code, status }: Schemas["Problem"]): boolean {
+  return code === `http-${status}` && (status >= 300 || status === 0);
 }
 
 /** Whether a rejected call may still succeed if it waits for the remaining time. */
@@ -72,13 +78,11 @@ export function maySucceedWithin({ code, retryAfterMs = 0 }: Schemas["Problem"],
 }
 
 /** Reads an error response. One from a proxy has no problem details, but may have a `Retry-After` header. */
-export function parseProblem(response: CompleteResponse): Schemas["Problem"] {
-  const { status, body } = response;
-  let problem = clientProblem(`http-${status}`, `The response had status ${status}.`, status);
-  if (response.header("Content-Type")?.startsWith("application/problem+json")) {
-    problem = { ...problem, ...(parseJson(new TextDecoder().decode(body)) as object) };
-  }
-
+export function parseProblem(baseUrl: string, response: CompleteResponse): Schemas["Problem"] {
+  const { status } = response;
+  const detail = `The response from ${baseUrl} had status ${status} and did not come from LockService.`;
+  const fromProxy = clientProblem(`http-${status}`, `${detail} Check the URL and any proxy in between.`, status);
+  const problem = { ...fromProxy, ...problemDetails(response) };
   const retryAfterSeconds = Number(response.header("Retry-After"));
   if (retryAfterSeconds >= 0) {
     problem.retryAfterMs ??= retryAfterSeconds * 1000;
@@ -86,4 +90,17 @@ export function parseProblem(response: CompleteResponse): Schemas["Problem"] {
 
   // Remove the field `lost`: it contains lease ids, which are secrets, and errors are often logged.
   return hideField(problem, "lost");
+}
+
+export function hasProblemType(response: Pick<CompleteResponse, "header">): boolean {
+  return response.header("Content-Type")?.startsWith("application/problem+json") ?? false;
+}
+
+function problemDetails(response: CompleteResponse): object | undefined {
+  try {
+    const details = hasProblemType(response) ? Object(parseJson(new TextDecoder().decode(response.body))) : {};
+    return typeof details.code === "string" ? details : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -4,7 +4,7 @@ import type { Schemas } from "./errors.js";
 import { checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { pathSegment, resourcePath } from "./request.js";
+import { pathSegment, readJson, resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type EnqueueOptions = Omit<Schemas["NewMessage"], "body">;
@@ -65,6 +65,7 @@ export class Queues {
       body: { owner: this.#owner, ...body },
       waitMs,
       signal,
+      requestsLease: true,
       onAbandoned: (replay) => void this.#leases.track(returnAbandoned(this.#requester, name, replay)),
     });
     return readMessages<T>(response);
@@ -72,16 +73,12 @@ export class Queues {
 
   /** Acknowledges messages, which deletes them. `lost` in the result lists the leases that had already expired. */
   async ack(name: string, leaseIds: string[]): Promise<Schemas["AckReply"]> {
-    return this.#post(name, "ack", { leaseIds });
+    return this.#settle(name, "ack", { leaseIds }, { acked: leaseIds.length, lost: [] });
   }
 
   /** Returns messages to the queue. They are redelivered after `delayMs`, or else after the queue's backoff. */
-  async nack(
-    name: string,
-    leaseIds: string[],
-    options: { delayMs?: number; defaultBackoffMs?: number; reason?: string } = {},
-  ): Promise<Schemas["NackReply"]> {
-    return this.#post(name, "nack", { leaseIds, ...checkFields(options, NACK) });
+  async nack(name: string, leaseIds: string[], options: { delayMs?: number; reason?: string } = {}): Promise<Schemas["NackReply"]> {
+    return this.#settle(name, "nack", { leaseIds, ...checkFields(options, NACK) }, { nacked: leaseIds.length, lost: [] });
   }
 
   /** Restarts the leases of dequeued messages. */
@@ -136,10 +133,7 @@ export class Queues {
     await this.#requester.send({ method: "DELETE", path: messagePath(name, messageId), query: checkOptions(options, ["force", "reason"]) });
   }
 
-  /**
-   * Moves dead letters back into the queue and returns how many were moved. By default it moves all of them. `max` selects only that many
-   * of the oldest, and `messageIds` selects specific messages.
-   */
+  /** Moves dead letters back into the queue, all or those in `messageIds`, and returns how many were moved. */
   async redrive(name: string, options: Schemas["RedriveRequest"] & { reason?: string } = {}): Promise<number> {
     const { reason, ...body } = checkFields(options, REDRIVE);
     return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, reason)).redriven;
@@ -163,6 +157,12 @@ export class Queues {
   /** Deletes the queue and all its messages. */
   async remove(name: string, reason?: string): Promise<void> {
     await this.#requester.send({ method: "DELETE", path: resourcePath("queues", name), query: { reason } });
+  }
+
+  /** After an attempt with an unknown outcome, a lost lease may only mean that this attempt ended it, so the result is `allSettled`. */
+  async #settle<T>(name: string, operation: "ack" | "nack", body: object, allSettled: T): Promise<T> {
+    const response = await this.#requester.send({ method: "POST", path: resourcePath("queues", name, operation), body, endsLeases: true });
+    return response.mayBeDuplicate ? allSettled : readJson(response);
   }
 
   #post<T>(name: string, operation: string, body: object | undefined, reason?: string): Promise<T> {

@@ -1,5 +1,5 @@
 import type { Schemas } from "./errors.js";
-import { checkFields, TAKE, TAKE_ENTRY } from "./fields.js";
+import { checkFields, TAKE } from "./fields.js";
 import type { Listing, ListOptions } from "./listing.js";
 import { resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
@@ -20,19 +20,6 @@ export class RateLimits {
   async take(name: string, request: Schemas["TakeRateLimitRequest"], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"]> {
     const { waitMs, ...body } = checkFields(request, TAKE);
     return this.#requester.json({ method: "POST", path: resourcePath("rate-limits", name, "take"), body, waitMs, signal });
-  }
-
-  /** Consumes from several limits, all or none. @throws RateLimited */
-  async takeAll(limits: Schemas["RateLimitToTake"][], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"][]> {
-    limits.forEach((limit) => checkFields(limit, TAKE_ENTRY));
-    const reply = await this.#requester.json<Schemas["TakeRateLimitsReply"]>({
-      method: "POST",
-      path: "/v1/rate-limits/take",
-      waitMs: Math.max(0, ...limits.map((limit) => limit.waitMs ?? 0)),
-      bodyWithWait: (waitMs) => ({ limits: limits.map((limit) => ({ ...limit, waitMs: Math.min(limit.waitMs ?? 0, waitMs) })) }),
-      signal,
-    });
-    return reply.limits;
   }
 
   /**

@@ -16,11 +16,19 @@ export interface Request {
   headers?: Record<string, string>;
   /** How long the service may delay its response; may be `Infinity`. It is added to the body, or to the query of a GET. */
   waitMs?: number | null | undefined;
-  /** Puts `waitMs` into the body, for requests in which `waitMs` is not a top-level field. */
-  bodyWithWait?: (waitMs: number) => unknown;
   signal?: AbortSignal | undefined;
   /** Set for writes that are safe to apply twice. They are sent without an idempotency key, so the service stores no record of them. */
   idempotent?: boolean;
+  /**
+   * Set for a request for a lease or for partitions. A duplicate is harmless, because a lease that is not renewed expires, so the retries
+   * may continue after the service has forgotten the idempotency key.
+   */
+  requestsLease?: boolean;
+  /**
+   * Set for a release, ack or nack, which needs no idempotency key because a lease id is never reused. If an attempt was applied, its retry
+   * gets `lease-lost`. So after an attempt with an unknown outcome, that error becomes a response with `mayBeDuplicate` and no body.
+   */
+  endsLeases?: boolean;
   /** Retry status 429 even though the request does not wait. */
   retryTooManyRequests?: boolean;
   /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */

@@ -1,12 +1,21 @@
 import { checkDuration, checkOptions, checkSignal, checkString } from "./arguments.js";
-import { Attempt, type HttpRequest, type HttpResponse, MAX_SILENCE_MS, MIN_UPLOAD_BYTES_PER_MS, type Transport } from "./attempt.js";
+import { Attempt, type HttpRequest, type HttpResponse, MAX_SILENCE_MS, type Transport } from "./attempt.js";
 import { now, onAbort, sleep } from "./clock.js";
 import type { Credential } from "./credentials.js";
 import { type Schemas, ServiceError } from "./errors.js";
 import { randomId, stringifyJson } from "./json.js";
 import { Listing, type ListOptions, type Page } from "./listing.js";
 import type { Settings } from "./options.js";
-import { clientProblem, isInstanceFailure, isTransient, maySucceedWithin, parseProblem, toError } from "./problems.js";
+import {
+  clientProblem,
+  hasProblemType,
+  isInstanceFailure,
+  isTransient,
+  leavesOutcomeUnknown,
+  maySucceedWithin,
+  parseProblem,
+  toError,
+} from "./problems.js";
 import { queryString, readJson, type Request, type Response } from "./request.js";
 import { Instances } from "./routing.js";
 import { loadTransport } from "./transport.js";
@@ -23,18 +32,8 @@ const MAX_WAIT_MS = 600_000;
 /** When the attempts of a longer wait are resent. The idempotency key preserves the queue position. */
 const RESEND_INTERVAL_MS = 540_000;
 
-/**
- * A margin that the idempotency record's retention includes twice: the last attempt may be sent this long after the deadline, and may take
- * this long again to reach the service.
- */
-const RETRY_MARGIN_MS = 5_000;
-
-/**
- * Every server accepts an `Idempotency-Retention` header in this range of seconds. Without the header, a server keeps the idempotency
- * record for at least the maximum of this range.
- */
-const MIN_RETENTION = 30;
-const MAX_RETENTION = 600;
+/** The service keeps an idempotency key for two minutes. The other ten seconds are for the retry to reach it. */
+const KEY_LIFETIME_MS = 110_000;
 
 /** Bounds the cleanup after a cancelled request, so that a process can exit during an outage. It outlasts one silent instance. */
 const REPLAY_TIMEOUT_MS = MAX_SILENCE_MS + 2_000;
@@ -49,6 +48,7 @@ interface AttemptResult extends Response {
   isAmbiguous?: boolean;
   /** Whether the client itself ended a waiting attempt in order to resend it. */
   isResendDue?: boolean;
+  lastHeartbeatAt?: number | undefined;
 }
 
 /**
@@ -122,7 +122,7 @@ export class Requester {
       const request = encode({ path, headers: { Accept: "text/event-stream", ...headers } }, 0);
       const response = await this.#exchange(transport, baseUrl, request, attempt);
       if (response.status !== 200) {
-        throw toError(parseProblem(await attempt.readAll(response)));
+        throw toError(parseProblem(baseUrl, await attempt.readAll(response)));
       }
 
       yield* attempt.read(response);
@@ -201,8 +201,8 @@ export class Requester {
   /** Makes the attempts that share one idempotency key. */
   async #sendWithKey(request: Request, waitMs: number): Promise<Response> {
     const encoded = encode(request, Math.ceil(Math.min(waitMs, MAX_WAIT_MS)));
-    if (isWrite(request) && !request.idempotent) {
-      Object.assign(encoded.headers, idempotencyHeaders(waitMs + this.retryTimeoutMs, encoded.body?.length ?? 0));
+    if (needsKey(request)) {
+      encoded.headers["Idempotency-Key"] = randomId();
     }
 
     const replay = () =>
@@ -210,11 +210,15 @@ export class Requester {
     return this.#retry(request, encoded, waitMs, () => request.onAbandoned?.(replay));
   }
 
-  /** Retries until the wait has elapsed and the retry timeout is used up. Time spent waiting in the service is not retry time. */
+  /**
+   * Retries until the wait has elapsed and the retry timeout is used up. Time spent waiting in the service is not retry time. A write whose
+   * duplicate could do harm is retried only while the service still knows the key of every attempt that may have been applied.
+   */
   async #retry(request: Request, encoded: Encoded, waitMs: number, onAbandoned?: () => void): Promise<Response> {
     const { signal } = request;
     const waitEnd = now() + waitMs;
     let retryEnd = now() + this.retryTimeoutMs;
+    let keyExpiresAt = Infinity;
     let backoffMs = FIRST_BACKOFF_MS;
     let failures = 0;
     let ambiguous: Schemas["Problem"] | undefined;
@@ -229,10 +233,18 @@ export class Requester {
           return { ...result, mayBeDuplicate: ambiguous !== undefined };
         }
 
+        if (ambiguous && request.endsLeases && problem.code === "lease-lost") {
+          return { sentAt: result.sentAt, status: 204, header: () => undefined, body: new Uint8Array(), mayBeDuplicate: true };
+        }
+
         if (result.isAmbiguous && encoded.method !== "GET") {
           ambiguous = problem;
-          // This attempt may still be in a stalled proxy, so the later ones, including a replay, need the longest retention.
-          delete encoded.headers["Idempotency-Retention"];
+        }
+
+        if (ambiguous && needsKey(request) && !request.requestsLease) {
+          const waitedUntil = waitMs > 0 ? result.lastHeartbeatAt : undefined;
+          keyExpiresAt =
+            waitedUntil === undefined ? Math.min(keyExpiresAt, result.sentAt + KEY_LIFETIME_MS) : waitedUntil + KEY_LIFETIME_MS;
         }
 
         signal?.throwIfAborted();
@@ -242,14 +254,14 @@ export class Requester {
         }
 
         retryEnd += Math.min(remainingWaitMs, now() - result.sentAt);
-        if (result.isResendDue) {
+        if (result.isResendDue && now() <= keyExpiresAt) {
           backoffMs = FIRST_BACKOFF_MS;
           continue;
         }
 
-        const isOverQuota = problem.status === 429 && problem.code !== "overloaded";
+        const isOverQuota = problem.status === 429 && problem.code !== "overloaded" && !isInstanceFailure(problem);
         const usesRetryTime = !isOverQuota || this.#settings.retryTooManyRequests || request.retryTooManyRequests || ambiguous;
-        const deadline = usesRetryTime ? Math.max(waitEnd, retryEnd) : waitEnd;
+        const deadline = Math.min(usesRetryTime ? Math.max(waitEnd, retryEnd) : waitEnd, keyExpiresAt);
         failures += isInstanceFailure(problem) ? 1 : 0;
         const retryAfterMs = this.#retryAfterMs(problem, failures);
         const delayMs = Math.max(retryAfterMs * (1 + Math.random() / 4), (backoffMs * (1 + Math.random())) / 2);
@@ -264,8 +276,8 @@ export class Requester {
         }
 
         await sleep(Math.min(delayMs, deadline - now()), signal);
-        if (now() > deadline + RETRY_MARGIN_MS) {
-          // The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
+        if (now() > keyExpiresAt) {
+          // The pause lasted longer than planned, for example because the process was suspended.
           throw failure();
         }
       }
@@ -292,16 +304,15 @@ export class Requester {
         return { ...response, sentAt };
       }
 
-      const problem = parseProblem(response);
+      const problem = parseProblem(baseUrl, response);
       this.#blame(transport, baseUrl, attempt, problem);
-      const isAmbiguous = status === 502 || status === 504 || problem.code === "idempotency-in-progress";
-      return { ...response, sentAt, problem, isAmbiguous };
+      return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem), lastHeartbeatAt: attempt.lastHeartbeatAt };
     } catch (error) {
       const problem = unreachable(baseUrl, attempt, error);
       this.#blame(transport, baseUrl, attempt, problem);
-      const isAmbiguous = attempt.mayHaveBeenSent;
+      const { mayHaveBeenSent: isAmbiguous, lastHeartbeatAt } = attempt;
       const isResendDue = attempt.isCancelled && !signal?.aborted;
-      return { sentAt, status: 0, header: () => undefined, body: new Uint8Array(), problem, isAmbiguous, isResendDue };
+      return { sentAt, status: 0, header: () => undefined, body: new Uint8Array(), problem, isAmbiguous, isResendDue, lastHeartbeatAt };
     } finally {
       clearTimeout(resendTimer);
       attempt.end();
@@ -338,11 +349,11 @@ export class Requester {
 
     const first = await credentials.get(false, attempt.signal);
     const response = await send(first);
-    if (response.status !== 401) {
+    if (response.status !== 401 || !hasProblemType(response)) {
       return response;
     }
 
-    // A 401 means that nothing was applied.
+    // The service's 401 means that nothing was applied.
     attempt.mayHaveBeenSent = false;
     attempt.hasCredential = false;
     const fresh = await credentials.get(true, attempt.signal);
@@ -366,12 +377,14 @@ function isWrite({ method = "GET" }: Request): boolean {
   return method !== "GET";
 }
 
+function needsKey(request: Request): boolean {
+  return isWrite(request) && !request.idempotent && !request.endsLeases;
+}
+
 function encode(request: Request, waitMs: number): Encoded {
   const { method = "GET", path, route = path } = request;
   let { body, query } = request;
-  if (request.bodyWithWait) {
-    body = request.bodyWithWait(waitMs);
-  } else if (request.waitMs !== undefined && isWrite(request)) {
+  if (request.waitMs !== undefined && isWrite(request)) {
     body = { ...(body as object), waitMs };
   } else if (request.waitMs !== undefined) {
     query = { ...query, waitMs };
@@ -390,13 +403,6 @@ function encode(request: Request, waitMs: number): Encoded {
 /** A retry must have the same body as the first attempt, because the idempotency key is bound to it. A header shortens the wait. */
 function withShorterWait(request: Encoded, waitMs: number): Encoded {
   return { ...request, headers: { ...request.headers, Prefer: `heartbeat, wait=${Math.ceil(Math.min(waitMs, MAX_WAIT_MS) / 1000)}` } };
-}
-
-/** A new idempotency key, whose record must outlast all attempts, including a slow upload in the last one. */
-function idempotencyHeaders(durationMs: number, bodyBytes: number): Record<string, string> {
-  const uploadSeconds = Math.floor(bodyBytes / MIN_UPLOAD_BYTES_PER_MS / 1000);
-  const seconds = Math.max(MIN_RETENTION, Math.ceil((durationMs + 2 * RETRY_MARGIN_MS) / 1000) + uploadSeconds);
-  return { "Idempotency-Key": randomId(), ...(seconds <= MAX_RETENTION && { "Idempotency-Retention": String(seconds) }) };
 }
 
 function unreachable(baseUrl: string, attempt: Attempt, error: unknown): Schemas["Problem"] {

@@ -10,7 +10,7 @@ import type { Requester } from "./requester.js";
 
 export type PermitOptions = LeaseOptions & Omit<Schemas["AcquirePermitsRequest"], "waitMs">;
 
-/** Counting semaphores. A pool is a semaphore whose permits have names, so that each holder knows which ones it has. */
+/** Counting semaphores. */
 export class Semaphores {
   readonly #requester: Requester;
   readonly #leases: LeaseManager;
@@ -24,7 +24,7 @@ export class Semaphores {
   }
 
   /**
-   * Acquires `permits` permits, 1 by default, and renews them until the lease is released. For a pool, `lease.grant.members` names them.
+   * Acquires `permits` permits, 1 by default, and renews them until the lease is released.
    * @throws NoPermits if too few are free within `waitMs`.
    */
   async acquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]>> {
@@ -32,7 +32,7 @@ export class Semaphores {
     return this.#leases.acquire(resourcePath("semaphores", name, "acquire"), { owner: this.#owner, ...checkFields(options, PERMITS) });
   }
 
-  /** Creates or updates a semaphore, with either a `limit` or the `members` of a pool. */
+  /** Creates a permanent semaphore, or changes its `limit`. */
   async set(name: string, settings: Schemas["SetSemaphoreRequest"], reason?: string): Promise<Schemas["SemaphoreReply"]> {
     const body = checkFields(settings, SEMAPHORE);
     return this.#requester.json({ method: "PUT", path: resourcePath("semaphores", name), query: { reason }, body });

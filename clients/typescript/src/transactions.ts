@@ -12,8 +12,8 @@ export type Transaction = WithBigInt<Schemas["TransactionRequest"]>;
 /** @internal */
 export async function transact(requester: Requester, leases: LeaseManager, transaction: Transaction): Promise<Schemas["TransactionReply"]> {
   checkFields(transaction, TRANSACTION).if?.forEach(checkExactIntegers);
-  for (const { increment, setCounter, pass } of [...(transaction.then ?? []), ...(transaction.else ?? [])]) {
-    checkExactIntegers({ ...increment, ...setCounter, ...pass });
+  for (const { increment, setCounter } of [...(transaction.then ?? []), ...(transaction.else ?? [])]) {
+    checkExactIntegers({ ...increment, ...setCounter });
   }
 
   const releasedBy = (operations: Transaction["else"]) =>

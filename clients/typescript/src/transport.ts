@@ -1,7 +1,7 @@
-import { type Attempt, type HttpRequest, type HttpResponse, MIN_UPLOAD_BYTES_PER_MS, type Transport } from "./attempt.js";
+import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { isNode } from "./environment.js";
 
-/** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and reports no upload progress. */
+/** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and takes no client certificate. */
 export async function loadTransport(customFetch: typeof fetch | undefined): Promise<Transport> {
   if (isNode && !customFetch) {
     return (await import("./node-transport.js")).createNodeTransport();
@@ -14,7 +14,7 @@ export async function loadTransport(customFetch: typeof fetch | undefined): Prom
 const CONNECT_ERRORS = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT", "ConnectionRefused"]);
 
 async function sendWithFetch(send: typeof fetch, { url, method, headers, body }: HttpRequest, attempt: Attempt): Promise<HttpResponse> {
-  attempt.sending((body?.length ?? 0) / MIN_UPLOAD_BYTES_PER_MS);
+  attempt.sending();
   try {
     const init = { method, headers, body: (body as Uint8Array<ArrayBuffer> | undefined) ?? null, signal: attempt.signal };
     const response = await send(url, { ...init, redirect: "manual", cache: "no-store" });

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Client, NotFound, OutcomeUnknown, RateLimited, ServiceError, Unauthorized, Unavailable } from "lockservice";
-import { counted, networkError, problem, script } from "./fakes.js";
+import { Client, LeaseLost, NotFound, OutcomeUnknown, RateLimited, ServiceError, Unauthorized, Unavailable } from "lockservice";
+import { counted, granted, networkError, problem, script } from "./fakes.js";
 import { eventually } from "./service.js";
 
 export function testCalls(): void {
@@ -85,6 +85,22 @@ export function testCalls(): void {
     await assert.rejects(incrementWith(networkError, problem(503, "store-unavailable")), OutcomeUnknown);
     await assert.rejects(incrementWith(problem(503, "store-unavailable")), Unavailable);
     await assert.rejects(new Client({ fetch: script(networkError).fetch, retryTimeoutMs: 300 }).counters.get("n"), Unavailable);
+  });
+
+  test("after an unknown outcome, lost leases count as acknowledged or returned", async () => {
+    const queues = (...responses: (() => Response)[]) => new Client({ fetch: script(...responses).fetch }).queues;
+    const partly = () => Response.json({ acked: 1, lost: ["b"] });
+    assert.deepEqual(await queues(networkError, partly).ack("n", ["a", "b"]), { acked: 2, lost: [] });
+    assert.deepEqual(await queues(problem(503, "draining"), partly).ack("n", ["a", "b"]), { acked: 1, lost: ["b"] });
+    assert.deepEqual(await queues(networkError, problem(410, "lease-lost")).nack("n", ["a"]), { nacked: 1, lost: [] });
+  });
+
+  test("after an unknown outcome, a 410 still means that a once value was not published", async () => {
+    await using client = new Client({ fetch: script(granted, networkError, problem(410, "lease-lost")).fetch });
+    await assert.rejects(
+      client.once.get("n", () => 1),
+      LeaseLost,
+    );
   });
 
   test("rejections are typed errors and are not retried", async () => {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Leadership, type Lease, ServiceError } from "lockservice";
+import { Client, type Lease, type LockLease, ServiceError } from "lockservice";
 
 type Step = Record<string, any>;
 
@@ -40,8 +40,8 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return void (leases.get(name)!.signal.aborted || (await once(leases.get(name)!.signal, "abort")));
     case "release":
       return void (await leases.get(name)!.release());
-    case "resign":
-      return void (await client.elections.resign(leases.get(name) as Leadership, step.successor));
+    case "reopen":
+      return void (await client.locks.reopen(leases.get(name) as LockLease));
     case "transact":
       return client.transaction({ then: [{ release: { leaseId: leases.get(name)!.leaseId } }] });
     case "increment":
@@ -54,12 +54,14 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return client.config.get(key);
     case "enqueue":
       return void (await client.queues.enqueue(name, step.body));
+    case "ack": {
+      const [message] = await client.queues.dequeue(name);
+      return void (await client.queues.ack(name, [message!.leaseId]));
+    }
     case "work":
       return { bodies: await work(step, step.count, step.fail ?? 0) };
     case "take":
       return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, waitMs }, signal);
-    case "pass":
-      return client.fences.pass(name, step.fencingToken);
     case "locks": {
       const names: string[] = [];
       for await (const lock of client.locks.list(step.prefix)) {
@@ -103,7 +105,7 @@ for await (const line of createInterface(process.stdin)) {
   const signal = step.cancelAfterMs ? AbortSignal.timeout(step.cancelAfterMs) : new AbortController().signal;
   const response = await play(step, signal).catch((error: Error) =>
     error instanceof ServiceError
-      ? { error: error.constructor.name, code: error.code, retryAfterMs: error.problem.retryAfterMs }
+      ? { error: error.constructor.name, code: error.code, message: error.message, retryAfterMs: error.problem.retryAfterMs }
       : { error: signal.aborted ? "Cancelled" : error.name },
   );
   console.log(JSON.stringify(response ?? {}, (_, value) => (typeof value === "bigint" ? Number(value) : value)));

@@ -10,6 +10,7 @@ import { testLocks } from "./locks.js";
 import { testPackage } from "./package.js";
 import { testPrimitives } from "./primitives.js";
 import { testQueues } from "./queues.js";
+import { testRetryLimit } from "./retry-limit.js";
 import { Service } from "./service.js";
 import { testProxies, testTransport } from "./transport.js";
 import { testValues } from "./values.js";
@@ -35,3 +36,4 @@ describe("the service", { concurrency: 16 }, () => {
   testQueues(service);
 });
 describe("with exclusive use of the service and the clock", () => testGlobalFaults(service));
+describe("in fake time", testRetryLimit);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { hostname } from "node:os";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Lease, LeaseLost, LockHeld } from "lockservice";
+import { AlreadyRan, Client, type Lease, LeaseLost, LockHeld } from "lockservice";
 import { eventually, type Service } from "./service.js";
 
 export function testLocks({ url }: Service): void {
@@ -72,11 +72,29 @@ export function testLocks({ url }: Service): void {
     await assert.rejects(client.lock("daily"), LockHeld);
   });
 
-  test("acquireAll takes several locks", async () => {
+  test("an unlimited wait with minHoldMs ends with AlreadyRan when the holder has run the job", async () => {
     await using client = new Client({ url });
-    await using both = await client.locks.acquireAll(["b", { name: "a", mode: "shared" }]);
-    assert.deepEqual(both.grant.locks.map((lock) => lock.name).sort(), ["a", "b"]);
-    await assert.rejects(client.lock("b"), LockHeld);
+    const options = { minHoldMs: 3_600_000, waitMs: Infinity };
+    const lease = await client.lock("nightly", options);
+    const waiting = assert.rejects(
+      client.lock("nightly", options),
+      (error) => error instanceof AlreadyRan && error.problem.fencingToken === lease.fencingToken,
+    );
+    await eventually("the waiter is queued", async () => (await client.locks.get("nightly")).queueLength === 1);
+    await lease.release();
+    await waiting;
+  });
+
+  test("120 unlimited waits do not block the holder's renewal or release", async () => {
+    await using client = new Client({ url });
+    const options = { ttlMs: 3_600_000, waitMs: Infinity };
+    const lease = await client.lock("crowded", options);
+    const turns = Promise.all(Array.from({ length: 120 }, () => client.withLock("crowded", () => {}, options)));
+    await eventually("all waiters are queued", async () => (await client.locks.get("crowded")).queueLength === 120);
+    await lease.renew();
+    await lease.release();
+    assert.equal(await client.locks.verify("crowded", lease.fencingToken), false);
+    await turns;
   });
 
   test("withLock returns the callback's result or error, and releases the lock", async () => {

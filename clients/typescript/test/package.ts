@@ -24,7 +24,7 @@ export function testPackage({ url }: Service): void {
       await run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`);
       const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
       const programs = [...readme.matchAll(/```js\n(import .*?)```/gs)].map((match) => match[1]!.replace("http://localhost:8080", url));
-      assert.equal(programs.length, 3);
+      assert.equal(programs.length, 4);
       const files = programs.map((program, index) => {
         writeFileSync(join(project, `${index}.js`), program);
         return `${index}.js`;
@@ -43,11 +43,13 @@ export function testPackage({ url }: Service): void {
       ];
       await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...options, files[0]!);
       assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nInvoice 1\n$/);
+      assert.equal(await run(process.execPath, files[1]!), "Writing the report\n");
+      assert.match(await run(process.execPath, files[1]!), /^The report was written by \S+:\d+\n$/);
 
       // The leader and the worker run until SIGTERM, and must then exit by themselves.
       for (const [file, expected] of [
-        [files[1]!, /^Leading in term \d+/],
-        [files[2]!, /^Sending invoice 1/],
+        [files[2]!, /^Leading in term \d+/],
+        [files[3]!, /^Sending invoice 1/],
       ] as const) {
         const child = spawn(process.execPath, [file], { cwd: project, stdio: ["ignore", "pipe", "inherit"] });
         const exit = once(child, "exit");

@@ -1,16 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  BarrierIncomplete,
-  Client,
-  LeaseLost,
-  NoPermits,
-  NotElected,
-  NotFound,
-  PreconditionFailed,
-  RateLimited,
-  StaleToken,
-} from "lockservice";
+import { Client, LeaseLost, NoPermits, NotElected, NotFound, PreconditionFailed, RateLimited } from "lockservice";
 import { loseLease } from "./fakes.js";
 import { eventually, type Service } from "./service.js";
 
@@ -33,27 +23,21 @@ export function testPrimitives({ url }: Service): void {
     await assert.rejects(client.semaphores.acquire("slots"), NoPermits);
     await second.release();
     assert.equal((await client.semaphores.get("slots")).available, 1);
+    assert.deepEqual(
+      (await all(client.semaphores.list("slots"))).map((semaphore) => semaphore.name),
+      ["slots"],
+    );
     await client.semaphores.remove("slots", { force: true, reason: "a test" });
   });
 
-  test("a pool assigns a member to each holder", async () => {
-    await client.semaphores.set("gpus", { members: ["gpu-0"] });
-    await using lease = await client.semaphores.acquire("gpus");
-    assert.deepEqual(lease.grant.members, ["gpu-0"]);
-    assert.deepEqual(
-      (await all(client.semaphores.list("gpus"))).map((semaphore) => semaphore.name),
-      ["gpus"],
-    );
-  });
-
-  test("a leader is visible to others and can resign to a successor", async () => {
+  test("a leader is visible to others and can resign", async () => {
     const leader = await client.elections.campaign("importer", { value: { port: 1 } });
     await assert.rejects(client.elections.campaign("importer", { candidate: "bob" }), NotElected);
     await client.elections.proclaim(leader, { port: 2 });
     assert.deepEqual((await client.elections.get("importer")).leader?.value, { port: 2 });
     const next = client.elections.campaign("importer", { candidate: "bob", waitMs: 60_000 });
     await eventually("bob is a candidate", async () => (await client.elections.get("importer")).candidates.length > 0);
-    await client.elections.resign(leader, "bob");
+    await leader.release();
     const bob = await next;
     assert(bob.fencingToken > leader.fencingToken);
     assert.equal(leader.isHeld, false);
@@ -77,14 +61,6 @@ export function testPrimitives({ url }: Service): void {
     assert.deepEqual((await client.groups.get("resizers")).members, []);
   });
 
-  test("a barrier releases all participants in one generation", async () => {
-    await assert.rejects(client.barriers.arrive("start", { parties: 2, waitMs: 1 }), BarrierIncomplete);
-    const replies = await Promise.all(
-      ["a", "b"].map((participant) => client.barriers.arrive("start", { participant, parties: 2, waitMs: 60_000 })),
-    );
-    assert.equal(replies[0]!.generation, replies[1]!.generation);
-  });
-
   test("a counter supports conditional writes and waiting for a value", async () => {
     await client.counters.set("tickets", 5, { ifNoneMatch: "*" });
     await assert.rejects(client.counters.set("tickets", 6, { ifNoneMatch: "*" }), PreconditionFailed);
@@ -93,6 +69,15 @@ export function testPrimitives({ url }: Service): void {
     assert.equal((await waiting).value, 7n);
     await client.counters.remove("tickets");
     await assert.rejects(client.counters.get("tickets"), NotFound);
+  });
+
+  test("a counter with a TTL expires", async () => {
+    assert((await client.counters.increment("expiring", { ttlMs: 3_600_000 })).expiresInMs! > 3_000_000);
+    assert((await client.counters.get("expiring")).expiresInMs! > 3_000_000);
+    assert.equal((await client.counters.set("expiring", 5)).expiresInMs, undefined);
+    await client.counters.set("expiring", 5, { ttlMs: 1 });
+    await eventually("the counter has expired", async () => (await all(client.counters.list("expiring"))).length === 0);
+    assert.equal((await client.counters.increment("expiring")).value, 1n);
   });
 
   test("list reads all pages", async () => {
@@ -116,8 +101,7 @@ export function testPrimitives({ url }: Service): void {
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).allowed, true);
     await assert.rejects(client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 }), RateLimited);
     await client.rateLimits.reset("mail", "a test");
-    const [taken] = await client.rateLimits.takeAll([{ name: "mail", limit: 1, windowMs: 3_600_000 }]);
-    assert.equal(taken?.remaining, 0);
+    assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).remaining, 0);
     await client.rateLimits.giveBack("mail");
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).remaining, 0);
   });
@@ -150,11 +134,6 @@ export function testPrimitives({ url }: Service): void {
     };
     await assert.rejects(client.once.get("cancelled", compute, { signal: stop.signal }), { name: "AbortError" });
     assert.equal(await client.once.get("cancelled", () => "complete", { waitMs: 60_000 }), "complete");
-  });
-
-  test("a fence rejects a stale token", async () => {
-    await client.fences.pass("archive", 2);
-    await assert.rejects(client.fences.pass("archive", 1), (error) => error instanceof StaleToken && error.problem.highest === 2);
   });
 
   test("config.watch reports creation, update and deletion", async () => {

@@ -163,16 +163,6 @@ export function testQueues({ url }: Service): void {
     assert.equal(await client.queues.purge("prints", "all"), 1);
   });
 
-  test("a schedule enqueues messages", async () => {
-    await client.schedules.set("often", { queue: "scheduled", message: { body: 1 }, everyMs: 1_000 });
-    const [message] = await client.queues.dequeue("scheduled", { waitMs: 60_000 });
-    assert.equal(message?.body, 1);
-    assert.equal((await client.schedules.pause("often")).nextAt, null);
-    assert.equal((await client.schedules.resume("often")).state, "active");
-    await client.schedules.remove("often");
-    await assert.rejects(client.schedules.get("often"), NotFound);
-  });
-
   test("a consumer that is stopped during a dequeue returns its messages", async () => {
     const stop = new AbortController();
     // Abort while the request is in flight, so that the client cannot know whether it was given a message.

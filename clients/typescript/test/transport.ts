@@ -7,7 +7,6 @@ import { Client, OutcomeUnknown, Unavailable } from "lockservice";
 import { listen } from "./fakes.js";
 
 const COUNTED = '{"name":"n","value":1,"previous":0}';
-const MIB = 1024 * 1024;
 
 export function testTransport(): void {
   const increment = (url: string, options = {}) => new Client({ url, retryTimeoutMs: 0, ...options }).counters.increment("n");
@@ -43,21 +42,6 @@ export function testTransport(): void {
     });
     const client = new Client(`http://127.0.0.1:${await listen(context, server)}`);
     assert.equal((await client.config.get<Uint8Array>("n")).value.length, 90);
-  });
-
-  test("a 16 MiB upload at 20 Mbit/s does not time out", async (context) => {
-    const server = createServer(async (request, response) => {
-      const start = performance.now();
-      let size = 0;
-      for await (const chunk of request) {
-        size += chunk.length;
-        await sleep(Math.max(0, start + size / 2_500 - performance.now()));
-      }
-
-      response.end(JSON.stringify({ size }));
-    });
-    const client = new Client(`http://127.0.0.1:${await listen(context, server)}`);
-    assert.equal((await client.config.put("n", new Uint8Array(16 * MIB))).size, 16 * MIB);
   });
 
   test("a download that stalls times out", async (context) => {

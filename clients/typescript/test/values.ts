@@ -24,13 +24,12 @@ export function testValues({ url }: Service): void {
     assert.equal((results[0] as { value: bigint }).value, large + 1n);
   });
 
-  test("large integers in messages, configuration and fences are exact", async () => {
+  test("large integers in messages and configuration are exact", async () => {
     const body = { id: large, negative: -large, small: 7, fraction: 0.1234567890123456, text: `\\" ${large} \\` };
     await client.queues.enqueue("large", body);
     assert.deepEqual((await client.queues.dequeue("large", { waitMs: 60_000 }))[0]?.body, body);
     await client.config.put("large", body);
     assert.deepEqual((await client.config.get("large")).value, body);
-    assert.equal((await client.fences.pass("large", large)).highest, large);
   });
 
   test("lease ids, delivery ids and API keys do not appear when objects are logged", async () => {

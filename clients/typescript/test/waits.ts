@@ -17,9 +17,8 @@ export function testWaits(): void {
     ["runWhileLeader", granted, (client) => client.runWhileLeader("n", () => 1)],
     ["semaphores.acquire", granted, (client) => client.semaphores.acquire("n", { waitMs })],
     ["once.get", json({ value: 1 }), (client) => client.once.get("n", () => 1, { waitMs })],
-    ["barriers.arrive", json({}), (client) => client.barriers.arrive("n", { parties: 2, waitMs })],
     ["counters.get", counted, (client) => client.counters.get("n", { atLeast: 1, waitMs })],
-    ["rateLimits.take", json({}), (client) => client.rateLimits.take("n", { limit: 1, waitMs })],
+    ["rateLimits.take", json({}), (client) => client.rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs })],
     ["queues.dequeue", delivered, (client) => client.queues.dequeue("n", { waitMs })],
     ["queues.consume", delivered, (client) => client.queues.consume("n", () => client.close())],
     ["config.watch", json(1), (client) => client.config.watch("n").next()],
@@ -63,7 +62,7 @@ export function testWaits(): void {
 
   test("rate-limited is not retried when the wait is too short", async () => {
     const { fetch, requests } = script(problem(429, "rate-limited", { retryAfterMs: 1 }));
-    await assert.rejects(new Client({ fetch }).rateLimits.take("n", { limit: 1, waitMs: 60_000 }), RateLimited);
+    await assert.rejects(new Client({ fetch }).rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs: 60_000 }), RateLimited);
     assert.equal(requests.length, 1);
   });
 }
