@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from lockservice import AlreadyRan, Client, Leadership, LeaseLost, LockHeld
+from lockservice import AlreadyRan, Client, Leadership, LeaseLost, LockHeld, Unavailable
 from lockservice.testing import LocalService
 
 from .support import TIMEOUT, eventually, renewed
@@ -55,6 +55,23 @@ def test_unlimited_wait_with_min_hold_ends_when_the_holder_has_run_the_job(clien
     error = waiter.exception()
     assert isinstance(error, AlreadyRan)
     assert error.problem["fencingToken"] == lease.fencing_token
+
+
+def test_job_that_lost_its_lease_does_not_count_as_done(client: Client) -> None:
+    with pytest.raises(LeaseLost), client.lock("interrupted-job", ttl=6, min_hold=3600) as lease:
+        lease.lost.set()  # As after failed renewals, the service would still accept a release.
+    client.lock("interrupted-job", min_hold=3600, wait=TIMEOUT).acquire().release()
+
+
+def test_job_whose_reopen_failed_does_not_count_as_done(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    def reject(request: object) -> None:
+        raise Unavailable({"code": "store-unavailable", "status": 503})
+
+    with client.lock("failed-job", ttl=6, min_hold=3600) as lease, monkeypatch.context() as patch:
+        patch.setattr(client._session, "send", reject)
+        with pytest.raises(Unavailable):
+            lease.reopen()
+    client.lock("failed-job", min_hold=3600, wait=TIMEOUT).acquire().release()
 
 
 def test_waiter_gets_lock_after_release(client: Client) -> None:

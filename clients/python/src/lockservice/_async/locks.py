@@ -20,9 +20,16 @@ class AsyncLockLease(AsyncLease):
         self.mode = mode
 
     async def reopen(self) -> None:
-        """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed."""
+        """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed.
+
+        If this fails, the lease is left to expire, which has the same effect.
+        """
         body = {"leaseId": self.lease_id, "reopen": True}
-        await self._end_with(ending_request(self._resource._path("release"), body))
+        try:
+            await self._end_with(ending_request(self._resource._path("release"), body))
+        finally:
+            # An ordinary release, as at the end of a block, would count the job as done.
+            self._session.lease_manager.forget(self._state)
 
 
 class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):

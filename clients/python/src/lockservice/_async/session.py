@@ -121,6 +121,7 @@ class AsyncSession:
                 if "leaseId" not in grant:
                     return grant, None
                 state = LeaseState.from_grant(grant, response.sent_at, path)
+                state.has_min_hold = reopen_path is not None
                 if state.is_held:
                     lease_manager.keep(state)
                     return grant, state

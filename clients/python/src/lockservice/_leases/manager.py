@@ -58,6 +58,8 @@ class LeaseManager:
         if not lease.mark_released():
             return None
         self._renewer.remove(lease)
+        if lease.has_min_hold and lease.lost.is_set():
+            return None  # A release would count the interrupted job as done. After an expiry, another client runs it.
         return self._in_background(lambda: self._release([lease]))
 
     def forget(self, lease: LeaseState) -> None:
