@@ -34,6 +34,8 @@ export class LeaseManager implements LeaseOperations {
   readonly #renewer: Renewer;
   /** The path of the request that acquired each lease. */
   readonly #routes = new WeakMap<Lease, string>();
+  /** The locks with a minimum hold time, whose release tells other clients that a job is done. */
+  readonly #jobs = new WeakSet<Lease>();
   /** The acquisitions and releases in flight, which `close` waits for. */
   readonly #pending = new Set<Promise<unknown>>();
 
@@ -155,14 +157,22 @@ export class LeaseManager implements LeaseOperations {
     this.#renewer.remove(lease);
   }
 
+  /** Stops renewing a lease, and makes a later `release` send nothing. */
+  leaveToExpire(lease: Lease): void {
+    lease.markReleased();
+    this.#renewer.remove(lease);
+  }
+
   async renew(lease: Lease): Promise<void> {
     const response = await this.#requester.send({ ...renewRequest([lease.leaseId]), signal: lease.signal });
     this.#renewer.apply([lease], readRenewal(response));
   }
 
-  release(lease: Lease, remainingMs: number): Promise<boolean> {
+  async release(lease: Lease, remainingMs: number): Promise<boolean> {
     this.#renewer.remove(lease);
-    return this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
+    // A release would count an interrupted job as done. After an expiry, another client runs it.
+    const isInterruptedJob = lease.wasLost && this.#jobs.has(lease);
+    return isInterruptedJob || this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
   }
 
   /** Makes `close` wait for a task. */
@@ -177,7 +187,8 @@ export class LeaseManager implements LeaseOperations {
     for (const lease of this.#renewer.leases) {
       const { remainingMs } = lease;
       lease.markLost();
-      void this.release(lease, remainingMs);
+      this.#renewer.remove(lease);
+      void this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
     }
 
     while (this.#pending.size > 0) {
@@ -209,6 +220,10 @@ export class LeaseManager implements LeaseOperations {
         const lease = new Lease(reply, marginMs ?? reply.ttlMs / 5, response.sentAt + reply.waitedMs + reply.ttlMs, this);
         if (lease.isHeld && !signal?.aborted) {
           this.#routes.set(lease, path);
+          if (reopenPath) {
+            this.#jobs.add(lease);
+          }
+
           this.#renewer.add(lease);
           return { reply, lease };
         }

@@ -34,10 +34,18 @@ export class Locks {
     return this.#leases.acquire(resourcePath("locks", name, "acquire"), { owner: this.#owner, ...checkFields(options, LOCK) });
   }
 
-  /** Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. */
+  /**
+   * Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. If this
+   * fails, the lease is left to expire, which has the same effect.
+   */
   async reopen(lease: LockLease): Promise<void> {
     const path = resourcePath("locks", checkLease(lease).grant.name, "release");
-    await this.#leases.releaseWith(lease, { path, body: { reopen: true }, endsLeases: true });
+    try {
+      await this.#leases.releaseWith(lease, { path, body: { reopen: true }, endsLeases: true });
+    } finally {
+      // An ordinary release, as at the end of `withLock`, would count the job as done.
+      this.#leases.leaveToExpire(lease);
+    }
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */
