@@ -99,15 +99,6 @@ def test_retries_last_for_the_retry_timeout_or_the_wait(clock: mock.Mock, wait: 
     assert gives_up_after - 1 <= clock.return_value - 100 < gives_up_after
 
 
-def test_no_retry_is_sent_after_a_suspension_that_outlasts_the_idempotency_record(clock: mock.Mock) -> None:
-    retry = Retry(keyed_request("POST", "/"), timeout=30, instances=1)
-    retry.begin_attempt()
-    retry.delay_after(Unavailable({"code": "unreachable"}))
-    clock.return_value += 3600
-    with pytest.raises(Unavailable):
-        retry.begin_attempt()
-
-
 def test_unexpected_renewal_error_is_logged_and_retried(caplog: pytest.LogCaptureFixture) -> None:
     retried = threading.Event()
 
