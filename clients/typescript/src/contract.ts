@@ -15,7 +15,7 @@ export interface paths {
         put?: never;
         /**
          * Acquire a lock
-         * @description Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease.
+         * @description Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease. An `Idempotency-Key` must be random for each call: clients that send the same key and body get the same lease. For a long wait, use a client timeout of about 10 s and retry with the key, which keeps your queue position.
          */
         post: operations["acquireLock"];
         delete?: never;
@@ -55,7 +55,7 @@ export interface paths {
         put?: never;
         /**
          * Release a lock
-         * @description Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. Fails with `lease-lost` if the lease has already ended.
+         * @description Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. If the lease has a `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.
          */
         post: operations["releaseLock"];
         delete?: never;
@@ -135,7 +135,7 @@ export interface paths {
         put?: never;
         /**
          * Acknowledge messages
-         * @description Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field.
+         * @description Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field. The retry of an acknowledgement that was applied also reports its leases as lost.
          */
         post: operations["ackMessages"];
         delete?: never;
@@ -342,66 +342,6 @@ export interface paths {
         get: operations["listenToLease"];
         put?: never;
         post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/multilocks/acquire": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Acquire several locks atomically
-         * @description Grants one lease on all of the locks, or on none. If any lock is held, the request joins every lock's queue and waits for up to `waitMs`; disconnecting cancels the wait. Multi-lock requests cannot deadlock with each other, in whatever order they list the locks. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, and one renewal covers all the locks. They are ordinary locks, which other clients can read and wait for at `/v1/locks/{name}`.
-         */
-        post: operations["acquireLocks"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/multilocks/renew": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Renew a multi-lock
-         * @description Restarts the TTL of the lease on all of its locks, counted from when you sent this request. Send `ttlMs` to raise the TTL. Any instance can renew any lease.
-         */
-        post: operations["renewLocks"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/multilocks/release": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Release a multi-lock
-         * @description Releases all of the lease's locks atomically. The next waiters get them immediately.
-         */
-        post: operations["releaseLocks"];
         delete?: never;
         options?: never;
         head?: never;
@@ -663,7 +603,7 @@ export interface paths {
         put?: never;
         /**
          * Redrive dead letters
-         * @description Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset.
+         * @description Requeues all dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset. After a `504`, some may have been requeued, and a retry requeues the rest.
          */
         post: operations["redriveMessages"];
         delete?: never;
@@ -701,12 +641,12 @@ export interface paths {
         };
         /**
          * Get a semaphore's holders and waiters
-         * @description The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.
+         * @description The read is linearizable. The `ETag` covers only the limit, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.
          */
         get: operations["getSemaphore"];
         /**
          * Create or configure a semaphore
-         * @description Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The semaphore exists until you delete it.
+         * @description Sets the number of permits. The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. The semaphore exists until you delete it.
          */
         put: operations["setSemaphore"];
         post?: never;
@@ -731,7 +671,7 @@ export interface paths {
         put?: never;
         /**
          * Acquire permits
-         * @description Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.
+         * @description Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large one. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.
          */
         post: operations["acquirePermits"];
         delete?: never;
@@ -809,7 +749,7 @@ export interface paths {
         };
         /**
          * Watch a semaphore
-         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for changed settings or for waiters that give up.
+         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.
          */
         get: operations["listenToSemaphore"];
         put?: never;
@@ -891,7 +831,7 @@ export interface paths {
         put?: never;
         /**
          * Resign leadership
-         * @description Ends the leader's lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is. If several candidates have the successor's name, one that belongs to your principal is preferred.
+         * @description Ends the leader's lease, and elects the first waiting candidate.
          */
         post: operations["resign"];
         delete?: never;
@@ -1108,110 +1048,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/barriers/{name}/arrive": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Arrive at a barrier and wait
-         * @description Waits until `parties` participants have arrived, and then returns to all of them together. The barrier then resets for its next generation. A generation releases all of its participants or none. A participant that arrives twice is counted once and stays while any of its requests is waiting; disconnecting withdraws it. If another principal is waiting under the same name, the request fails with `name-taken`. If a response is lost, retry with the same `Idempotency-Key`; without the key, the retry waits for the next generation.
-         */
-        post: operations["arrive"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/barriers/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Get a barrier's participants
-         * @description The read is linearizable. Barriers do not need to be created, so an unknown name returns an empty list rather than 404.
-         */
-        get: operations["getBarrier"];
-        put?: never;
-        post?: never;
-        /**
-         * Break a barrier
-         * @description All waiting participants fail with `barrier-incomplete`, and the barrier resets for its next generation. Returns 204 even if no participant was waiting.
-         */
-        delete: operations["breakBarrier"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/barriers": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List barriers that have participants
-         * @description Returns up to `limit` barriers whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
-         */
-        get: operations["listBarriers"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/barriers/{name}/open": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Force a barrier open
-         * @description Releases the waiting participants as if all had arrived; `parties` in their response is the number actually released. The barrier then resets for its next generation. Returns 204 even if no participant was waiting.
-         */
-        post: operations["openBarrier"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/barriers/{name}/events": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Watch a barrier
-         * @description Streams the server-sent events `arrived`, `left`, `opened` and `broken` until you disconnect. A `resync` event with the barrier's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
-         */
-        get: operations["listenToBarrier"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/config/{name}": {
         parameters: {
             query?: never;
@@ -1226,7 +1062,7 @@ export interface paths {
         get: operations["getConfig"];
         /**
          * Set a configuration key
-         * @description Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key's `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.
+         * @description Stores the request body verbatim, up to 512 KiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key's `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.
          */
         put: operations["putConfig"];
         post?: never;
@@ -1289,7 +1125,7 @@ export interface paths {
         };
         /**
          * List or watch configuration keys
-         * @description Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.
+         * @description Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, the values are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.
          */
         get: operations["listConfig"];
         put?: never;
@@ -1379,29 +1215,9 @@ export interface paths {
         put?: never;
         /**
          * Take tokens from a rate limit
-         * @description Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind it, or ZooKeeper is unavailable.
+         * @description Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind it, or ZooKeeper is unavailable.
          */
         post: operations["takeRateLimit"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/rate-limits/take": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Take tokens from several rate limits
-         * @description Takes from all limits or from none. A 429 names the first limit that has too few tokens.
-         */
-        post: operations["takeRateLimits"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1472,158 +1288,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/fences/{name}/pass": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Check a token against a fence
-         * @description Records the fencing token, or fails with `stale-token` if a higher token has already passed. Call it immediately before each write to the protected resource. It stops a holder that has been superseded, but not one that stalls between this check and its write. Do not use it with semaphores, whose concurrent holders have different tokens. The first request creates the fence, which exists until you delete it.
-         */
-        post: operations["passFence"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/fences/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Get a fence
-         * @description Returns the highest token that has passed the fence. The read is linearizable.
-         */
-        get: operations["getFence"];
-        put?: never;
-        post?: never;
-        /**
-         * Delete a fence
-         * @description Discards the highest token, so that any token can pass again. Use it when the protected resource no longer exists.
-         */
-        delete: operations["removeFence"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/fences": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List fences
-         * @description Returns up to `limit` fences whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
-         */
-        get: operations["listFences"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/schedules": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List schedules
-         * @description Returns up to `limit` schedules whose names start with `prefix`, sorted by name. Pass `next` as `after` for the next page.
-         */
-        get: operations["listSchedules"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/schedules/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Get a schedule
-         * @description Returns the settings, the state, the next run and any skipped runs. The read is linearizable.
-         */
-        get: operations["getSchedule"];
-        /**
-         * Create or replace a schedule
-         * @description Creates or replaces the schedule. If the timing is unchanged, `nextAt` is kept, and a paused schedule stays paused, so a client can safely set its schedule at every start. The caller needs the `use` permission on the queue (and on the previous queue when replacing), and becomes the schedule's principal. The service allows 1,000 schedules, and one principal may use only its quota share of them.
-         */
-        put: operations["setSchedule"];
-        post?: never;
-        /**
-         * Delete a schedule
-         * @description Messages that it has enqueued stay in their queue. The caller needs `use` on that queue.
-         */
-        delete: operations["removeSchedule"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/schedules/{name}/pause": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Pause a schedule
-         * @description The schedule enqueues nothing until it is resumed. The caller needs `use` on the schedule's queue.
-         */
-        post: operations["pauseSchedule"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/schedules/{name}/resume": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Resume a schedule
-         * @description Continues with the next future run; runs during the pause are dropped. The caller needs `use` on the schedule's queue.
-         */
-        post: operations["resumeSchedule"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/transactions": {
         parameters: {
             query?: never;
@@ -1644,74 +1308,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/terraform/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Get a Terraform state
-         * @description The state `shop` is stored as the configuration key `terraform:shop`, so `/v1/config/terraform:shop/history` lists its earlier versions.
-         */
-        get: operations["getTerraformState"];
-        put?: never;
-        /**
-         * Write a Terraform state
-         * @description With `ID`, the write succeeds only while the lock with that ID is held. Without `ID`, it succeeds only if the state is not locked. Terraform locks the state with the `LOCK` and `UNLOCK` methods on the same path, which OpenAPI cannot describe. The state `shop` uses the lock `terraform:shop`, which you can inspect at `/v1/locks/terraform:shop`.
-         */
-        post: operations["putTerraformState"];
-        /**
-         * Delete a Terraform state
-         * @description Deletes the state and its history, even if the state is locked. Succeeds even if the state does not exist.
-         */
-        delete: operations["removeTerraformState"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1.0-alpha1/lock/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Acquire a lock (Dapr API)
-         * @description `name` is the Dapr lock store. The request acquires the ordinary lock `store:resourceId`, which you can inspect at `GET /v1/locks/store:resourceId`. Dapr's API supports neither waiting nor renewal; use `/v1/locks` if you need them.
-         */
-        post: operations["lockForDapr"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1.0-alpha1/unlock/{name}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Release a lock (Dapr API)
-         * @description Releases a lock that the same principal acquired through the Dapr API with the same `lockOwner`. `status` is 0 if the lock was released, 1 if it was not held, and 2 if another owner holds it.
-         */
-        post: operations["unlockForDapr"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/status": {
         parameters: {
             query?: never;
@@ -1721,29 +1317,9 @@ export interface paths {
         };
         /**
          * Get the instance's status
-         * @description Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.
+         * @description Returns the version, the instance id, and the state of the ZooKeeper connection and of each ZooKeeper server. It also works while ZooKeeper is unavailable.
          */
         get: operations["getStatus"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/hot": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List the most contended resources
-         * @description Ranks locks, elections, semaphores and single-flight values by wait time, hold time or number of grants over the last five minutes. The statistics cover only this instance's clients, so query every instance for a complete picture. An instance tracks only the few hundred busiest resources.
-         */
-        get: operations["listHotResources"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1841,7 +1417,7 @@ export interface components {
         AcquirePermitsRequest: {
             /**
              * Format: int64
-             * @description The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none. Default: 1.
+             * @description The number of permits to acquire. Either all are granted or none. Default: 1.
              */
             permits?: null | number;
             /**
@@ -1894,7 +1470,7 @@ export interface components {
             lockDelayMs?: null | number;
             /**
              * Format: int64
-             * @description The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease expires or is force-released, because the job may not have finished. Default: 0.
+             * @description The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once. Default: 0.
              */
             minHoldMs?: null | number;
             /** @description `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive. */
@@ -1906,22 +1482,22 @@ export interface components {
                 [key: string]: string;
             };
         };
-        /** @description A request to arrive at a barrier and wait for the other participants. */
-        ArriveRequest: {
-            /** @description The participant's name. A participant that arrives twice in one generation is counted once. */
-            participant: string;
+        /** @description Another client has run the job: it held the lock with a `minHoldMs`, and released it without `reopen`. Skip the job. */
+        AlreadyRanProblem: components["schemas"]["Problem"] & {
+            /** @description The `owner` of the client that ran the job. */
+            owner: string;
             /**
              * Format: int64
-             * @description The number of participants needed to open the barrier, including this one. All participants must send the same number.
+             * @description The fencing token of that run.
              */
-            parties: number;
+            fencingToken: number;
             /**
              * Format: int64
-             * @description How long to wait for the other participants, in milliseconds. Use 50,000 or less behind a proxy. Default: 60000.
+             * @description The approximate rest of that run's minimum hold, in milliseconds. 0 if the job took longer than the hold.
              */
-            waitMs?: null | number;
-            /** @description Data to pass to the other participants: any JSON value of at most 4 KiB, and at most 128 KiB divided by `parties`. */
-            data?: unknown;
+            availableInMs: number;
+            /** @constant */
+            code: "already-ran";
         };
         /** @description A partition that a member owns. */
         AssignedPartition: {
@@ -1984,46 +1560,6 @@ export interface components {
         AuthenticationUnavailableProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "authentication-unavailable";
-        };
-        /** @description The barrier did not open, and the participant is no longer waiting at it. */
-        BarrierIncompleteProblem: components["schemas"]["Problem"] & {
-            /** @description The names of the participants that had arrived, including the caller. */
-            arrived: string[];
-            /**
-             * Format: int64
-             * @description The number of participants needed to open the barrier.
-             */
-            parties: number;
-            /** @constant */
-            code: "barrier-incomplete";
-        };
-        /** @description A page of barriers that have waiting participants. */
-        BarrierListReply: {
-            /** @description The barriers, sorted by name. A page can have fewer than `limit` items even if more pages follow. */
-            items: components["schemas"]["WaitingBarrierReply"][];
-            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
-            next: null | string;
-            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
-            prefixes?: string[];
-            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
-            unreadable?: components["schemas"]["UnreadableReply"][];
-        };
-        /** @description The state of a barrier. A barrier that was never used is reported as having no participants. */
-        BarrierReply: {
-            /** @description The barrier's name. */
-            name: string;
-            /**
-             * Format: int64
-             * @description The number of the last generation that was released, or null if the barrier has not opened recently.
-             */
-            generation: null | number;
-            /**
-             * Format: int64
-             * @description The number of participants needed to open the barrier, or null if no participant is waiting.
-             */
-            parties: null | number;
-            /** @description The waiting participants, in arrival order. */
-            participants: components["schemas"]["ParticipantReply"][];
         };
         /** @description A request to become the leader of an election. */
         CampaignRequest: {
@@ -2107,11 +1643,6 @@ export interface components {
             /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
             unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description Reports that a configuration key was deleted. It is also the data of the `removed` event. */
-        ConfigRemovedReply: {
-            /** @description The name of the deleted key. */
-            key: string;
-        };
         /** @description The metadata of one version of a configuration key. */
         ConfigReply: {
             /** @description The key's name. */
@@ -2156,6 +1687,11 @@ export interface components {
              * @description The counter's current value, which the request did not change.
              */
             value: number;
+            /**
+             * Format: int64
+             * @description The time until the counter expires, in milliseconds. Omitted if it has no TTL.
+             */
+            expiresInMs?: number;
             /** @constant */
             code: "counter-out-of-range";
         };
@@ -2178,38 +1714,11 @@ export interface components {
              * @description When the counter was last changed (wall-clock time, for display).
              */
             modifiedAt: string;
-        };
-        /** @description The result of a Dapr lock request. */
-        DaprLockReply: {
-            /** @description True if the lock was acquired. False if it is already held, even by the same owner. */
-            success: boolean;
-        };
-        /** @description A lock request in the format of Dapr's distributed lock API. */
-        DaprLockRequest: {
-            /** @description The resource to lock. The lock is named `store:resourceId`, which must be a valid resource name. */
-            resourceId: string;
-            /** @description The lock's owner. The same value is needed to unlock, so use a new unique value for each lock request. */
-            lockOwner: string;
             /**
              * Format: int64
-             * @description The number of seconds after which the lock expires.
+             * @description The time until the counter expires, in milliseconds. Omitted if it has no TTL.
              */
-            expiryInSeconds: number;
-        };
-        /** @description The result of a Dapr unlock request. */
-        DaprUnlockReply: {
-            /**
-             * Format: int32
-             * @description 0: the lock was released. 1: the lock was not held. 2: another owner holds the lock.
-             */
-            status: number;
-        };
-        /** @description An unlock request in the format of Dapr's distributed lock API. */
-        DaprUnlockRequest: {
-            /** @description The resource to unlock. */
-            resourceId: string;
-            /** @description The `lockOwner` that was sent with the lock request. */
-            lockOwner: string;
+            expiresInMs?: number;
         };
         /**
          * @description What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted.
@@ -2377,27 +1886,6 @@ export interface components {
             /** @constant */
             code: "feature-disabled";
         };
-        /** @description A page of fences. */
-        FenceListReply: {
-            /** @description The fences, sorted by name. */
-            items: components["schemas"]["FenceReply"][];
-            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
-            next: null | string;
-            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
-            prefixes?: string[];
-            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
-            unreadable?: components["schemas"]["UnreadableReply"][];
-        };
-        /** @description The state of a fence, which records the highest fencing token used with an external resource. */
-        FenceReply: {
-            /** @description The name of the resource that the fence protects. */
-            resource: string;
-            /**
-             * Format: int64
-             * @description The highest fencing token that has passed the fence. Lower tokens are rejected.
-             */
-            highest: number;
-        };
         /** @description The host name is not allowed. */
         ForbiddenHostProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2414,23 +1902,6 @@ export interface components {
             missing: string;
             /** @constant */
             code: "forbidden";
-        };
-        /** @description One generation of a barrier: the participants that were released together. Each of them receives the same response. */
-        GenerationReply: {
-            /** @description The barrier's name. */
-            name: string;
-            /**
-             * Format: int64
-             * @description The generation number. It increases each time the barrier opens, not always by one.
-             */
-            generation: number;
-            /**
-             * Format: int64
-             * @description The number of participants that were released.
-             */
-            parties: number;
-            /** @description The participants, in arrival order. */
-            participants: components["schemas"]["ParticipantReply"][];
         };
         /** @description Tokens that were taken from a rate limit but not used. */
         GiveBackRateLimitRequest: {
@@ -2513,52 +1984,6 @@ export interface components {
             metadata: {
                 [key: string]: string;
             };
-            /** @description The lock's name. Present only where the holders of several locks are listed together. */
-            name?: string;
-        };
-        /** @description The most contended resources on one instance. */
-        HotReply: {
-            /** @description The measure by which the items are ranked: `waits`, `holds` or `churn`. */
-            by: string;
-            /**
-             * Format: int64
-             * @description The length of the recent period that the statistics cover, in milliseconds.
-             */
-            windowMs: number;
-            /** @description The resources, highest first. */
-            items: components["schemas"]["HotResourceReply"][];
-        };
-        /** @description The usage statistics of one resource. */
-        HotResourceReply: {
-            /** @description The kind of resource: `locks`, `elections`, `semaphores` or `once`. */
-            kind: string;
-            /** @description The resource's name. */
-            name: string;
-            /**
-             * Format: int64
-             * @description The number of leases granted.
-             */
-            grants: number;
-            /**
-             * Format: int64
-             * @description The number of requests rejected because the resource was unavailable.
-             */
-            rejections: number;
-            /**
-             * Format: int64
-             * @description The number of requests that had to wait, whether or not they succeeded.
-             */
-            waits: number;
-            /**
-             * Format: int64
-             * @description The total time that requests waited, in milliseconds.
-             */
-            waitedMs: number;
-            /**
-             * Format: int64
-             * @description The total time that leases were held, in milliseconds, including leases that are still held.
-             */
-            heldMs: number;
         };
         /** @description A request with this idempotency key is in progress. */
         IdempotencyInProgressProblem: components["schemas"]["Problem"] & {
@@ -2608,6 +2033,11 @@ export interface components {
              * @description The value before the increment.
              */
             previous: number;
+            /**
+             * Format: int64
+             * @description The time until the counter expires, in milliseconds. Omitted if it has no TTL.
+             */
+            expiresInMs?: number;
         };
         /** @description A request to increment a counter. All fields are optional. */
         IncrementRequest: {
@@ -2631,6 +2061,11 @@ export interface components {
              * @description The value to start from if the counter does not exist yet. Default: 0.
              */
             initial?: null | number;
+            /**
+             * Format: int64
+             * @description The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later increments do not postpone the expiry. If omitted, a new counter never expires.
+             */
+            ttlMs?: null | number;
         };
         /** @description Internal server error. */
         InternalErrorProblem: components["schemas"]["Problem"] & {
@@ -2765,13 +2200,13 @@ export interface components {
         };
         /** @description The state of an active lease. */
         LeaseStateReply: {
-            /** @description What the lease is for: `lock`, `multilock` (several locks), `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value). */
+            /** @description What the lease is for: `lock`, `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value). */
             kind: string;
-            /** @description The names of the leased resources. */
-            names: string[];
+            /** @description The name of the leased resource. */
+            name: string;
             /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
             owner: string;
-            /** @description The lock mode. Omitted for semaphores, and for multi-locks, where each entry of `locks` has its own mode. */
+            /** @description The lock mode. Omitted for semaphores. */
             mode?: components["schemas"]["LockMode"];
             /**
              * Format: int64
@@ -2797,27 +2232,11 @@ export interface components {
             metadata: {
                 [key: string]: string;
             };
-            /** @description For a multi-lock: its locks, sorted by name. */
-            locks?: components["schemas"]["LeasedLock"][];
             /**
              * Format: int32
              * @description For a semaphore: the number of permits held.
              */
             permits?: number;
-            /** @description For a pool: the pool members held. */
-            members?: string[];
-        };
-        /** @description One lock of a multi-lock lease. */
-        LeasedLock: {
-            /** @description The lock's name. */
-            name: string;
-            /** @description The lock mode: `exclusive` or `shared`. */
-            mode: components["schemas"]["LockMode"];
-            /**
-             * Format: int64
-             * @description Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.
-             */
-            fencingToken: number;
         };
         /** @description The request's limit, number of parties or number of partitions differs from the value that is in effect. */
         LimitMismatchProblem: components["schemas"]["Problem"] & {
@@ -2873,11 +2292,11 @@ export interface components {
         };
         /** @description The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry. */
         LockHeldProblem: components["schemas"]["Problem"] & {
-            /** @description The current holders, at most 100 per lock. For a multi-lock request, the holders of all unavailable locks, each with the lock's `name`. */
+            /** @description The first 100 holders. */
             holders: components["schemas"]["HolderReply"][];
             /**
              * Format: int32
-             * @description The number of waiters. For a multi-lock request, the total for all unavailable locks.
+             * @description The number of waiters.
              */
             queueLength: number;
             /** @constant */
@@ -2923,13 +2342,6 @@ export interface components {
             lockDelayRemainingMs?: number;
             /** @description The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted. */
             lastOwner?: string;
-        };
-        /** @description One lock in a multi-lock request. */
-        LockToAcquire: {
-            /** @description The lock's name. */
-            name: string;
-            /** @description `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive. */
-            mode?: null | components["schemas"]["LockMode"];
         };
         /** @description The lease of a group member. */
         MemberLeaseReply: {
@@ -3008,71 +2420,6 @@ export interface components {
              * @description How long the message is hidden from other consumers (the visibility timeout), in milliseconds.
              */
             leaseMs: number;
-            /**
-             * Format: date-time
-             * @description The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
-             */
-            scheduledAt?: string;
-        };
-        /** @description A request to acquire several locks atomically: either all are granted or none. */
-        MultiAcquireRequest: {
-            /** @description The locks to acquire, without duplicates. The order does not matter. */
-            locks: components["schemas"]["LockToAcquire"][];
-            /**
-             * Format: int64
-             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
-             */
-            ttlMs?: null | number;
-            /**
-             * Format: int64
-             * @description How long to wait if any of the locks is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.
-             */
-            waitMs?: null | number;
-            /**
-             * Format: int64
-             * @description How long the locks stay unavailable after this lease expires or is force-released, in milliseconds. It does not apply after a normal release. Default: 0.
-             */
-            lockDelayMs?: null | number;
-            /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
-            owner?: null | string;
-            /** @description String key-value pairs that are visible to every client that can read one of the locks. At most 4 KiB as JSON. */
-            metadata?: null | {
-                [key: string]: string;
-            };
-        };
-        /** @description A granted or renewed lease on several locks. */
-        MultiLeaseReply: {
-            /** @description The locks, sorted by name. */
-            locks: components["schemas"]["LeasedLock"][];
-            /** @description The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients. */
-            leaseId: string;
-            /**
-             * Format: int64
-             * @description The fencing token. It is the same for all the locks, because they were granted in one transaction.
-             */
-            fencingToken: number;
-            /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
-            owner: string;
-            /**
-             * Format: int64
-             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
-             */
-            ttlMs: number;
-            /**
-             * Format: int64
-             * @description How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.
-             */
-            waitedMs: number;
-            /**
-             * Format: date-time
-             * @description When the locks were granted (wall-clock time, for display).
-             */
-            acquiredAt: string;
-            /**
-             * Format: date-time
-             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
-             */
-            expiresAt: string;
         };
         /** @description The result of returning messages to the queue. */
         NackReply: {
@@ -3093,11 +2440,6 @@ export interface components {
              * @description How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue's backoff applies.
              */
             delayMs?: null | number;
-            /**
-             * Format: int64
-             * @description The backoff to apply if the queue's `backoffMs` is 0, in milliseconds. Like that setting, it doubles with each failed delivery, up to the queue's `maxBackoffMs`. Ignored if `delayMs` is given.
-             */
-            defaultBackoffMs?: null | number;
             /** @description Why processing failed. The reason is stored in each message's delivery history, which dead letters keep. */
             reason?: null | string;
         };
@@ -3222,28 +2564,6 @@ export interface components {
             /** @constant */
             code: "overloaded";
         };
-        /** @description A participant at a barrier. */
-        ParticipantReply: {
-            /** @description The participant's name. */
-            participant: string;
-            /** @description The data that the participant sent, or null if it sent none. */
-            data: unknown;
-        };
-        /** @description Checks a fencing token against a fence. The transaction fails if the token is stale. */
-        PassOperation: {
-            /** @description The name of the resource that the fence protects. */
-            resource: string;
-            /** Format: int64 */
-            fencingToken: number;
-        };
-        /** @description A request to check a fencing token against a fence before writing to the resource that it protects. */
-        PassRequest: {
-            /**
-             * Format: int64
-             * @description The fencing token of your lease.
-             */
-            fencingToken: number;
-        };
         /** @description A holder of permits. */
         PermitHolderReply: {
             /** @description The `owner` that the holder sent, or its IP address. */
@@ -3253,8 +2573,6 @@ export interface components {
              * @description The number of permits held.
              */
             permits: number;
-            /** @description For a pool: the members held. Otherwise omitted. */
-            members?: string[];
             /**
              * Format: int64
              * @description The holder's fencing token.
@@ -3284,13 +2602,11 @@ export interface components {
              * @description The number of permits held.
              */
             permits: number;
-            /** @description For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted. */
-            members?: string[];
             /** @description The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain semaphore, several holders can have the same token.
+             * @description The fencing token. Holders that were granted their permits together have the same token.
              */
             fencingToken: number;
             /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
@@ -3476,11 +2792,6 @@ export interface components {
              * @description When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.
              */
             availableAt?: string;
-            /**
-             * Format: date-time
-             * @description The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
-             */
-            scheduledAt?: string;
         };
         /** @description A page of a queue's messages, in delivery order. */
         QueueMessagesReply: {
@@ -3537,7 +2848,7 @@ export interface components {
             maxDeliveries: number;
             /**
              * Format: int64
-             * @description The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
+             * @description How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
              */
             backoffMs: number;
             /**
@@ -3591,14 +2902,14 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description The number of tokens per window or period.
+             * @description The number of tokens per window.
              */
             limit: number;
             /**
              * Format: int64
-             * @description The length of the window in milliseconds. Omitted for a period.
+             * @description The length of the window in milliseconds.
              */
-            windowMs?: number;
+            windowMs: number;
             /**
              * Format: int64
              * @description The most tokens that can be taken at once: the burst, or the limit if there is no burst.
@@ -3614,36 +2925,8 @@ export interface components {
              * @description The time in milliseconds until the whole limit is available again, if nothing more is taken.
              */
             resetMs: number;
-            /** @description `day` or `month`. Omitted for a window. */
-            period?: string;
-            /** @description The IANA time zone of the period, in its canonical spelling. Omitted for a window. */
-            timeZone?: string;
         };
-        /** @description A take from one of several rate limits, with the same fields as a single take. */
-        RateLimitToTake: {
-            /** @description The name of the limit. */
-            name: string;
-            /**
-             * Format: int64
-             * @description Default: 1.
-             */
-            cost?: null | number;
-            /** Format: int64 */
-            limit: number;
-            /** Format: int64 */
-            windowMs?: null | number;
-            period?: null | string;
-            /** @description Default: UTC. */
-            timeZone?: null | string;
-            /** Format: int64 */
-            burst?: null | number;
-            /**
-             * Format: int64
-             * @description Default: 0.
-             */
-            waitMs?: null | number;
-        };
-        /** @description A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request. */
+        /** @description A rate limit has too few tokens. Nothing was taken. */
         RateLimitedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "rate-limited";
@@ -3679,12 +2962,7 @@ export interface components {
         };
         /** @description A request to requeue dead letters. All fields are optional. */
         RedriveRequest: {
-            /**
-             * Format: int64
-             * @description The maximum number of dead letters to requeue, oldest first. Default: 1000000.
-             */
-            max?: null | number;
-            /** @description Requeue only the dead letters with these ids. Ids of other messages are ignored. */
+            /** @description Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued. */
             messageIds?: null | string[];
         };
         /** @description The result of releasing several leases. */
@@ -3781,13 +3059,6 @@ export interface components {
              */
             expiresAt: string;
         };
-        /** @description A request to give up leadership. */
-        ResignRequest: {
-            /** @description The lease id returned by campaign. */
-            leaseId: string;
-            /** @description The candidate that should become the next leader. If this is omitted or that candidate is not waiting, the first waiting candidate is elected. */
-            successor?: null | string;
-        };
         /** @description A request to restore an earlier version of a configuration key. */
         RollbackRequest: {
             /**
@@ -3795,62 +3066,6 @@ export interface components {
              * @description The version to restore. It must still be listed in the key's history.
              */
             version: number;
-        };
-        /** @description A page of schedules. */
-        ScheduleListReply: {
-            /** @description The schedules, sorted by name. */
-            items: components["schemas"]["ScheduleReply"][];
-            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
-            next: null | string;
-            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
-            prefixes?: string[];
-            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
-            unreadable?: components["schemas"]["UnreadableReply"][];
-        };
-        /** @description A schedule and its progress. */
-        ScheduleReply: {
-            /** @description The name of the schedule. */
-            name: string;
-            /** @description The queue that receives the messages. */
-            queue: string;
-            /** @description The message that every run enqueues. */
-            message: components["schemas"]["NewMessage"];
-            /** @description The cron expression. Omitted for an interval. */
-            cron?: string;
-            /** @description The IANA time zone of the cron expression, in its canonical spelling. Omitted for an interval. */
-            timeZone?: string;
-            /**
-             * Format: int64
-             * @description The interval in milliseconds. Omitted for a cron expression.
-             */
-            everyMs?: number;
-            /** @description The policy for missed runs: `once` or `skip`. */
-            missed: string;
-            /** @description `active`; `paused`; `suspended` if the principal has lost a permission; or `invalid` if the stored settings cannot be evaluated. */
-            state: string;
-            /**
-             * Format: date-time
-             * @description The next run; null unless the schedule is active. A time in the past means that the run is late.
-             */
-            nextAt: null | string;
-            /**
-             * Format: date-time
-             * @description The time for which the last enqueued message was scheduled; null if there was none.
-             */
-            lastAt: null | string;
-            /** @description The ID of the last enqueued message; null if there was none. */
-            lastMessageId: null | string;
-            /**
-             * Format: int64
-             * @description How many runs enqueued no message. Runs that were due while the schedule was paused are not counted.
-             */
-            skippedRuns: number;
-            /** @description The most recent skip. Omitted if no run was skipped. */
-            lastSkipped?: components["schemas"]["SkippedRunReply"];
-            /** @description The principal that last set the schedule. Omitted if it was set without authentication. */
-            principal?: string;
-            /** @description Why the schedule is suspended or invalid. Omitted otherwise. */
-            error?: string;
         };
         /** @description A page of semaphores. */
         SemaphoreListReply: {
@@ -3877,8 +3092,6 @@ export interface components {
              * @description The number of permits that are not held.
              */
             available: number;
-            /** @description For a pool: all of its members. Otherwise omitted. */
-            members?: string[];
             /** @description The first 100 holders. */
             holders: components["schemas"]["PermitHolderReply"][];
             /** @description The first 100 waiters in the order in which they will be served. */
@@ -3906,6 +3119,11 @@ export interface components {
              * @description The new value.
              */
             value: number;
+            /**
+             * Format: int64
+             * @description The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.
+             */
+            ttlMs?: null | number;
         };
         /** @description The settings of a queue. Omitted fields are reset to their defaults. */
         SetQueueRequest: {
@@ -3921,7 +3139,7 @@ export interface components {
             maxDeliveries?: null | number;
             /**
              * Format: int64
-             * @description The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure. Default: 0.
+             * @description How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery. 0 means no delay. A message whose lease has expired is not delayed. Default: 1000.
              */
             backoffMs?: null | number;
             /**
@@ -3939,69 +3157,13 @@ export interface components {
              */
             deduplicationWindowMs?: null | number;
         };
-        /** @description A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`. */
-        SetScheduleRequest: {
-            /** @description The queue that receives the messages. It is created if it does not exist. */
-            queue: string;
-            /** @description The message that every run enqueues, with the same fields as in enqueue. Its body may have up to 16 KiB. */
-            message: components["schemas"]["NewMessage"];
-            /** @description A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). An optional sixth field, written first, gives the seconds. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent. */
-            cron?: null | string;
-            /** @description The IANA time zone of `cron`, such as `Europe/Berlin`. Case is ignored. Default: UTC. */
-            timeZone?: null | string;
-            /**
-             * Format: int64
-             * @description The interval between runs in milliseconds. The first run is one interval after the schedule is set.
-             */
-            everyMs?: null | number;
-            /** @description What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, and `skip` enqueues nothing. Default: once. */
-            missed?: null | string;
-        };
-        /** @description The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources. */
+        /** @description The settings of a semaphore. */
         SetSemaphoreRequest: {
             /**
              * Format: int64
              * @description The total number of permits.
              */
-            limit?: null | number;
-            /** @description The unique names of the pool's members. Each grant names the members that its holder may use exclusively. */
-            members?: null | string[];
-        };
-        /** @description One run, or several consecutive runs, that enqueued no message. */
-        SkippedRunReply: {
-            /**
-             * Format: date-time
-             * @description The time for which the first of these runs was scheduled.
-             */
-            at: string;
-            /** @description `duplicate` if the queue had a message with the same `deduplicationKey`. For a run that was more than 10 seconds late: `queue-full`, `quota-exceeded`, or else `missed`. */
-            reason: string;
-        };
-        /** @description The fencing token is lower than one that has already passed the fence. */
-        StaleTokenProblem: components["schemas"]["Problem"] & {
-            /**
-             * Format: int64
-             * @description The highest fencing token that has passed the fence.
-             */
-            highest: number;
-            /** @constant */
-            code: "stale-token";
-        };
-        /** @description Another client holds the state's lock. The fields have the names that Terraform expects. */
-        StateLockedProblem: components["schemas"]["Problem"] & {
-            /** @description The lock ID, which Terraform displays. If the lock was not acquired by Terraform, this is the holder's owner. */
-            ID?: string;
-            /** @description The lock's holder. */
-            Who?: string;
-            /** @description The Terraform operation that the holder is running. */
-            Operation?: string;
-            /**
-             * Format: date-time
-             * @description When the lock was acquired.
-             */
-            Created?: string;
-            /** @constant */
-            code: "state-locked";
+            limit: number;
         };
         /** @description The status of the instance that handled the request. */
         StatusReply: {
@@ -4013,6 +3175,8 @@ export interface components {
             draining: boolean;
             /** @description The instance's connection to ZooKeeper. */
             zooKeeper: components["schemas"]["ZooKeeperReply"];
+            /** @description Whether the instance can serve requests, as `/readyz` reports it. */
+            ready: boolean;
             /** @description True while the disk of the embedded store is full and new data is rejected; otherwise absent. */
             diskFull?: boolean;
         };
@@ -4052,21 +3216,17 @@ export interface components {
             cost?: null | number;
             /**
              * Format: int64
-             * @description The number of tokens per window or period.
+             * @description The number of tokens per window.
              */
             limit: number;
             /**
              * Format: int64
-             * @description The length of the window in milliseconds. Either this or `period` is required.
+             * @description The length of the window in milliseconds.
              */
-            windowMs?: null | number;
-            /** @description `day` or `month`: the count resets at the start of each calendar day or month in `timeZone`. */
-            period?: null | string;
-            /** @description With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored. Default: UTC. */
-            timeZone?: null | string;
+            windowMs: number;
             /**
              * Format: int64
-             * @description With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
+             * @description Makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
              */
             burst?: null | number;
             /**
@@ -4074,16 +3234,6 @@ export interface components {
              * @description How long to wait for the tokens, in milliseconds; 0 rejects at once. Waiters are served in arrival order. Default: 0.
              */
             waitMs?: null | number;
-        };
-        /** @description The result of a successful take from several rate limits. */
-        TakeRateLimitsReply: {
-            /** @description One result per limit, in the order of the request. */
-            limits: components["schemas"]["TakeRateLimitReply"][];
-        };
-        /** @description A request to take tokens from several rate limits atomically: from all of them or from none. */
-        TakeRateLimitsRequest: {
-            /** @description 1 to 100 limits with distinct names. */
-            limits: components["schemas"]["RateLimitToTake"][];
         };
         /** @description The group has fewer members than requested. */
         TooFewMembersProblem: components["schemas"]["Problem"] & {
@@ -4151,8 +3301,6 @@ export interface components {
             deleteConfig?: null | components["schemas"]["DeleteConfigOperation"];
             /** @description Releases a lease. The transaction fails if the lease has ended. */
             release?: null | components["schemas"]["ReleaseRequest"];
-            /** @description Checks a fencing token against a fence. The transaction fails if the token is stale. */
-            pass?: null | components["schemas"]["PassOperation"];
             /** @description Reads a resource, including the effects of the preceding operations. The result is null if the resource does not exist. */
             read?: null | components["schemas"]["ReadOperation"];
         };
@@ -4237,18 +3385,6 @@ export interface components {
              */
             waitingMs: number;
         };
-        /** @description A barrier in a list. */
-        WaitingBarrierReply: {
-            /** @description The barrier's name. */
-            name: string;
-            /**
-             * Format: int64
-             * @description The number of participants needed to open the barrier.
-             */
-            parties: number;
-            /** @description The names of the first 100 waiting participants, in arrival order. */
-            arrived: string[];
-        };
         /** @description The wait-for graph of the locks, and the deadlocks in it. */
         WaitsReply: {
             /** @description The edges of the graph, sorted by lock name and queue position. At most about 10,000 are returned. */
@@ -4276,24 +3412,32 @@ export interface components {
             sessionTimeoutMs: null | number;
             /** @description The server in use; `embedded` for the embedded store; null while there is none. */
             server: null | string;
-            /** @description The configured ZooKeeper servers. Empty if the instance uses the embedded store. */
-            ensemble: string[];
+            /** @description The ZooKeeper servers and their states. Empty if the instance uses the embedded store. */
+            ensemble: components["schemas"]["ZooKeeperServerReply"][];
+        };
+        /** @description One ZooKeeper server, as the instance found it at its last check. The instance checks every server about every 5 s. */
+        ZooKeeperServerReply: {
+            /** @description The host and port, as in the connect string. */
+            address: string;
+            /** @description `leader`, `follower`, `observer` or `standalone` if the server serves requests; `no-quorum` if it runs but is not part of a quorum; `unreachable` if it does not respond; `unknown` before the first check, or if its response was not understood. */
+            state: string;
         };
     };
     responses: {
         /**
          * @description - `lock-held`: The lock is held.
+         *     - `already-ran`: The job has already run.
          *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
          *     - `wrong-kind`: The stored data has an unknown format.
          */
-        "lock-held-or-idempotency-in-progress-or-wrong-kind": {
+        "lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
-                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["AlreadyRanProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
         /**
@@ -4422,18 +3566,13 @@ export interface components {
                 "application/problem+json": components["schemas"]["QuotaExceededProblem"];
             };
         };
-        /**
-         * @description - `idempotency-in-progress`: A request with this idempotency key is in progress.
-         *     - `wrong-kind`: The stored data has an unknown format.
-         */
-        "idempotency-in-progress-or-wrong-kind": {
+        /** @description - `wrong-kind`: The stored data has an unknown format. */
+        "wrong-kind": {
             headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
-                "application/problem+json": components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+                "application/problem+json": components["schemas"]["WrongKindProblem"];
             };
         };
         /**
@@ -4480,13 +3619,18 @@ export interface components {
                 "application/problem+json": components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description - `wrong-kind`: The stored data has an unknown format. */
-        "wrong-kind": {
+        /**
+         * @description - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
+        "idempotency-in-progress-or-wrong-kind": {
             headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
-                "application/problem+json": components["schemas"]["WrongKindProblem"];
+                "application/problem+json": components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
         /**
@@ -4656,23 +3800,6 @@ export interface components {
             };
         };
         /**
-         * @description - `barrier-incomplete`: Not all participants arrived in time.
-         *     - `limit-mismatch`: The limit differs from the one in effect.
-         *     - `name-taken`: The name is used by another principal.
-         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
-         *     - `wrong-kind`: The stored data has an unknown format.
-         */
-        "barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind": {
-            headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["BarrierIncompleteProblem"] | components["schemas"]["LimitMismatchProblem"] | components["schemas"]["NameTakenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /**
          * @description - `not-loaded`: The value is still being computed.
          *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
          *     - `wrong-kind`: The stored data has an unknown format.
@@ -4704,83 +3831,19 @@ export interface components {
             };
         };
         /**
-         * @description - `stale-token`: The fencing token is stale.
-         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
-         *     - `wrong-kind`: The stored data has an unknown format.
-         */
-        "stale-token-or-idempotency-in-progress-or-wrong-kind": {
-            headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["StaleTokenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /**
          * @description - `counter-out-of-range`: The counter is out of range.
-         *     - `stale-token`: The fencing token is stale.
          *     - `queue-full`: The queue is full.
          *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
          *     - `wrong-kind`: The stored data has an unknown format.
          */
-        "counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind": {
+        "counter-out-of-range-or-queue-full-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
-                "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["StaleTokenProblem"] | components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /** @description - `feature-disabled`: The feature is disabled. */
-        "feature-disabled-410": {
-            headers: {
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["FeatureDisabledProblem"];
-            };
-        };
-        /** @description - `state-locked`: The state is locked. */
-        "state-locked": {
-            headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["StateLockedProblem"];
-            };
-        };
-        /**
-         * @description - `store-unavailable`: The store is not available.
-         *     - `draining`: The instance is draining.
-         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
-         *     - `authentication-unavailable`: The token cannot be verified now.
-         */
-        "store-unavailable-or-draining-or-idempotency-in-progress-503-or-authentication-unavailable": {
-            headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["AuthenticationUnavailableProblem"];
-            };
-        };
-        /**
-         * @description - `lease-lost`: The lease is lost.
-         *     - `feature-disabled`: The feature is disabled.
-         */
-        "lease-lost-or-feature-disabled-410": {
-            headers: {
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["LeaseLostProblem"] | components["schemas"]["FeatureDisabledProblem"];
+                "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
         /** @description - `authentication-unavailable`: The token cannot be verified now. */
@@ -4818,9 +3881,100 @@ export interface components {
             };
         };
     };
-    parameters: never;
+    parameters: {
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example report
+         */
+        "name-in-locks": string;
+        /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+        "Idempotency-Key": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example invoices
+         */
+        "name-in-counters": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example emails
+         */
+        "name-in-queues": string;
+        /** @description List only names that start with this prefix. */
+        prefix: string;
+        /** @description The maximum number of items to return. */
+        limit: number;
+        /** @description The pagination cursor: the `next` value of the previous page. */
+        after: string;
+        /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
+        delimiter: "/";
+        /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
+        consistency: "linearizable" | "stale";
+        /** @description The reason for this action, recorded in the audit log. */
+        reason: string;
+        /** @description The `id` of the last event that you received, to resume an earlier stream. */
+        "Last-Event-ID": string;
+        /**
+         * @description The lease id that was returned when the lease was granted.
+         * @example YOUR_LEASE_ID
+         */
+        leaseId: string;
+        /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
+        "If-None-Match-to-read": string;
+        /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
+        "If-Match": string;
+        /** @description Set to `*` to apply the change only if the resource does not exist. */
+        "If-None-Match-to-write": "*";
+        /**
+         * @description The message's id.
+         * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
+         */
+        messageId: string;
+        /** @description Delete even if there are active leases. */
+        force: boolean;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example licences
+         */
+        "name-in-semaphores": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example scheduler
+         */
+        "name-in-elections": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example workers
+         */
+        "name-in-groups": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example app.shop
+         */
+        "name-in-configuration": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example prices
+         */
+        "name-in-once": string;
+        /**
+         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @example mail
+         */
+        "name-in-rate-limits": string;
+    };
     requestBodies: never;
-    headers: never;
+    headers: {
+        /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+        "Idempotency-Replayed": string;
+        /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
+        ETag: string;
+        /** @description The version number, starting at 1 when the key is created. */
+        "X-Config-Version": string;
+        /** @description The remaining tokens (`r`) and the seconds until the limit is fully available (`t`). */
+        RateLimit: string;
+        /** @description The quota (`q`) and the window in seconds (`w`). */
+        "RateLimit-Policy": string;
+    };
     pathItems: never;
 }
 export type $defs = Record<string, never>;
@@ -4829,17 +3983,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -4863,8 +4015,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -4887,7 +4038,7 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["lock-held-or-idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
@@ -4902,17 +4053,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -4931,8 +4080,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -4955,11 +4102,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -4970,17 +4116,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -4998,8 +4142,6 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -5007,11 +4149,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -5022,17 +4163,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example invoices
                  */
-                name: string;
+                name: components["parameters"]["name-in-counters"];
             };
             cookie?: never;
         };
@@ -5053,8 +4192,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -5085,17 +4223,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -5116,8 +4252,7 @@ export interface operations {
             /** @description Created */
             201: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -5146,17 +4281,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -5177,8 +4310,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -5219,17 +4351,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -5249,8 +4379,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5266,11 +4394,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -5281,15 +4408,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -5348,7 +4475,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -5392,7 +4519,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -5400,7 +4527,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -5456,20 +4583,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -5478,8 +4603,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -5500,14 +4624,14 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example report
                  */
-                name: string;
+                name: components["parameters"]["name-in-locks"];
             };
             cookie?: never;
         };
@@ -5544,7 +4668,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -5601,10 +4725,8 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
             cookie?: never;
@@ -5626,8 +4748,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5651,10 +4771,9 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -5665,10 +4784,8 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
             cookie?: never;
@@ -5689,8 +4806,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5708,10 +4823,9 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -5723,7 +4837,7 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path?: never;
             cookie?: never;
@@ -5756,7 +4870,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -5764,7 +4878,7 @@ export interface operations {
                  * @description The lease id that was returned when the lease was granted.
                  * @example YOUR_LEASE_ID
                  */
-                leaseId: string;
+                leaseId: components["parameters"]["leaseId"];
             };
             cookie?: never;
         };
@@ -5779,9 +4893,7 @@ export interface operations {
                     /**
                      * @example {
                      *       "kind": "lock",
-                     *       "names": [
-                     *         "report"
-                     *       ],
+                     *       "name": "report",
                      *       "owner": "billing-7",
                      *       "mode": "exclusive",
                      *       "fencingToken": 4294967338,
@@ -5815,7 +4927,7 @@ export interface operations {
                  * @description The lease id that was returned when the lease was granted.
                  * @example YOUR_LEASE_ID
                  */
-                leaseId: string;
+                leaseId: components["parameters"]["leaseId"];
             };
             cookie?: never;
         };
@@ -5845,223 +4957,19 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
         };
     };
-    acquireLocks: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "locks": [
-                 *         {
-                 *           "name": "rates",
-                 *           "mode": "shared"
-                 *         },
-                 *         {
-                 *           "name": "accounts:17",
-                 *           "mode": "exclusive"
-                 *         }
-                 *       ],
-                 *       "ttlMs": 600000,
-                 *       "waitMs": 0,
-                 *       "owner": "billing-7",
-                 *       "metadata": {
-                 *         "job": "42"
-                 *       }
-                 *     }
-                 */
-                "application/json": components["schemas"]["MultiAcquireRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "locks": [
-                     *         {
-                     *           "name": "accounts:17",
-                     *           "mode": "exclusive",
-                     *           "fencingToken": 4294967338
-                     *         },
-                     *         {
-                     *           "name": "rates",
-                     *           "mode": "shared",
-                     *           "fencingToken": 4294967338
-                     *         }
-                     *       ],
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17",
-                     *       "fencingToken": 4294967338,
-                     *       "owner": "billing-7",
-                     *       "ttlMs": 600000,
-                     *       "waitedMs": 0,
-                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["MultiLeaseReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["lock-held-or-idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    renewLocks: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "leaseId": "YOUR_LEASE_ID",
-                 *       "ttlMs": 600000
-                 *     }
-                 */
-                "application/json": components["schemas"]["RenewRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "locks": [
-                     *         {
-                     *           "name": "accounts:17",
-                     *           "mode": "exclusive",
-                     *           "fencingToken": 4294967338
-                     *         },
-                     *         {
-                     *           "name": "rates",
-                     *           "mode": "shared",
-                     *           "fencingToken": 4294967338
-                     *         }
-                     *       ],
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17",
-                     *       "fencingToken": 4294967338,
-                     *       "owner": "billing-7",
-                     *       "ttlMs": 600000,
-                     *       "waitedMs": 0,
-                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["MultiLeaseReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    releaseLocks: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "leaseId": "YOUR_LEASE_ID"
-                 *     }
-                 */
-                "application/json": components["schemas"]["ReleaseRequest"];
-            };
-        };
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     listCounters: {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -6109,18 +5017,18 @@ export interface operations {
                 /** @description How long to wait, in milliseconds. If the counter does not exist, the request also waits for it to be created. */
                 waitMs?: number;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: {
                 /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
-                "If-None-Match"?: string;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-read"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example invoices
                  */
-                name: string;
+                name: components["parameters"]["name-in-counters"];
             };
             cookie?: never;
         };
@@ -6129,8 +5037,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6166,24 +5073,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example invoices
                  */
-                name: string;
+                name: components["parameters"]["name-in-counters"];
             };
             cookie?: never;
         };
@@ -6201,10 +5106,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6237,24 +5140,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example invoices
                  */
-                name: string;
+                name: components["parameters"]["name-in-counters"];
             };
             cookie?: never;
         };
@@ -6263,8 +5164,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6286,15 +5186,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -6348,18 +5248,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: {
                 /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
-                "If-None-Match"?: string;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-read"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6368,8 +5268,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6417,24 +5316,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6454,10 +5351,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6502,24 +5397,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6528,8 +5421,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6551,17 +5443,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6583,8 +5473,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6600,11 +5488,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -6615,17 +5502,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6646,8 +5531,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6663,11 +5546,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -6678,20 +5560,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6700,8 +5580,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6744,20 +5623,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6766,8 +5643,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6811,14 +5687,14 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6857,11 +5733,11 @@ export interface operations {
                 /** @description The state of the messages to list. */
                 state?: "ready" | "delayed" | "leased" | "dead";
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -6869,7 +5745,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -6923,7 +5799,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -6931,12 +5807,12 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
                 /**
                  * @description The message's id.
                  * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
-                messageId: string;
+                messageId: components["parameters"]["messageId"];
             };
             cookie?: never;
         };
@@ -6985,27 +5861,25 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description Delete even if there are active leases. */
-                force?: boolean;
+                force?: components["parameters"]["force"];
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
                 /**
                  * @description The message's id.
                  * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
-                messageId: string;
+                messageId: components["parameters"]["messageId"];
             };
             cookie?: never;
         };
@@ -7014,8 +5888,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7036,25 +5909,23 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
                 /**
                  * @description The message's id.
                  * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
-                messageId: string;
+                messageId: components["parameters"]["messageId"];
             };
             cookie?: never;
         };
@@ -7072,8 +5943,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7103,8 +5973,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7127,30 +5996,23 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "max": 1000
-                 *     }
-                 */
                 "application/json": components["schemas"]["RedriveRequest"];
             };
         };
@@ -7158,8 +6020,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7189,20 +6050,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example emails
                  */
-                name: string;
+                name: components["parameters"]["name-in-queues"];
             };
             cookie?: never;
         };
@@ -7220,8 +6079,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7251,18 +6109,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: {
                 /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
-                "If-None-Match"?: string;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-read"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7271,8 +6129,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7328,24 +6185,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7363,10 +6218,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7419,26 +6272,24 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description Delete even if there are active leases. */
-                force?: boolean;
+                force?: components["parameters"]["force"];
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7447,8 +6298,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7470,17 +6320,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7505,8 +6353,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7545,17 +6392,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7574,8 +6419,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7598,11 +6441,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -7613,17 +6455,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7641,8 +6481,6 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7650,11 +6488,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -7665,15 +6502,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -7736,14 +6573,14 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example licences
                  */
-                name: string;
+                name: components["parameters"]["name-in-semaphores"];
             };
             cookie?: never;
         };
@@ -7780,17 +6617,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -7813,8 +6648,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7855,17 +6689,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -7884,8 +6716,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7911,11 +6741,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -7926,17 +6755,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -7957,8 +6784,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7999,17 +6825,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -8017,19 +6841,16 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "YOUR_LEASE_ID",
-                 *       "successor": "node-5"
+                 *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
-                "application/json": components["schemas"]["ResignRequest"];
+                "application/json": components["schemas"]["ReleaseRequest"];
             };
         };
         responses: {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8037,11 +6858,10 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -8056,7 +6876,7 @@ export interface operations {
                 /** @description How long to wait for a leader, in milliseconds. */
                 waitMs?: number;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -8064,7 +6884,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -8109,20 +6929,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -8131,8 +6949,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8152,15 +6969,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -8212,14 +7029,14 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example scheduler
                  */
-                name: string;
+                name: components["parameters"]["name-in-elections"];
             };
             cookie?: never;
         };
@@ -8256,17 +7073,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8289,8 +7104,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8329,17 +7143,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8361,8 +7173,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8401,17 +7212,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8429,8 +7238,6 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8439,11 +7246,10 @@ export interface operations {
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
             404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -8454,17 +7260,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8491,8 +7295,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8543,7 +7346,7 @@ export interface operations {
                 /** @description How long to wait for `members` and `after`, in milliseconds. */
                 waitMs?: number;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -8551,7 +7354,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8602,20 +7405,18 @@ export interface operations {
                  */
                 member: string;
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8624,8 +7425,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8646,15 +7446,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -8707,14 +7507,14 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
+                "Last-Event-ID"?: components["parameters"]["Last-Event-ID"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example workers
                  */
-                name: string;
+                name: components["parameters"]["name-in-groups"];
             };
             cookie?: never;
         };
@@ -8748,318 +7548,6 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
         };
     };
-    arrive: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example start
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "participant": "w-1",
-                 *       "parties": 1,
-                 *       "waitMs": 50000,
-                 *       "data": {
-                 *         "address": "10.0.0.1:7000"
-                 *       }
-                 *     }
-                 */
-                "application/json": components["schemas"]["ArriveRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "start",
-                     *       "generation": 4294967338,
-                     *       "parties": 1,
-                     *       "participants": [
-                     *         {
-                     *           "participant": "w-1",
-                     *           "data": {
-                     *             "address": "10.0.0.1:7000"
-                     *           }
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["GenerationReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    getBarrier: {
-        parameters: {
-            query?: {
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example start
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "start",
-                     *       "generation": 4294967338,
-                     *       "parties": 3,
-                     *       "participants": [
-                     *         {
-                     *           "participant": "w-1",
-                     *           "data": {
-                     *             "address": "10.0.0.1:7000"
-                     *           }
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["BarrierReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["wrong-kind"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    breakBarrier: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example start
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    listBarriers: {
-        parameters: {
-            query?: {
-                /** @description List only names that start with this prefix. */
-                prefix?: string;
-                /** @description The maximum number of items to return. */
-                limit?: number;
-                /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
-                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "items": [
-                     *         {
-                     *           "name": "start",
-                     *           "parties": 3,
-                     *           "arrived": [
-                     *             "w-1"
-                     *           ]
-                     *         }
-                     *       ],
-                     *       "next": "start"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["BarrierListReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    openBarrier: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example start
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    listenToBarrier: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description The `id` of the last event that you received, to resume an earlier stream. */
-                "Last-Event-ID"?: string;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example start
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example event: resync
-                     *     id: 5f0c1a7e90b2-17
-                     *     data: {"name":"start","generation":null,"parties":null,"participants":[]}
-                     *
-                     *     event: arrived
-                     *     id: 5f0c1a7e90b2-18
-                     *     data: {"name":"start","participant":"w-1"}
-                     */
-                    "text/event-stream": string;
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["wrong-kind"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
     getConfig: {
         parameters: {
             query?: {
@@ -9068,18 +7556,18 @@ export interface operations {
                 /** @description How long to wait for a change, in milliseconds. */
                 waitMs?: number;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: {
                 /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
-                "If-None-Match"?: string;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-read"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example app.shop
                  */
-                name: string;
+                name: components["parameters"]["name-in-configuration"];
             };
             cookie?: never;
         };
@@ -9088,10 +7576,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The strong entity tag of the value. */
-                    ETag?: string;
-                    /** @description The version number, starting at 1 when the key is created. */
-                    "X-Config-Version"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "X-Config-Version": components["headers"]["X-Config-Version"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9111,7 +7597,6 @@ export interface operations {
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
             404: components["responses"]["not-found-or-feature-disabled"];
             409: components["responses"]["wrong-kind"];
-            413: components["responses"]["too-large"];
             429: components["responses"]["quota-exceeded-or-too-many-waiters-or-overloaded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -9127,20 +7612,18 @@ export interface operations {
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example app.shop
                  */
-                name: string;
+                name: components["parameters"]["name-in-configuration"];
             };
             cookie?: never;
         };
@@ -9159,10 +7642,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9183,10 +7664,8 @@ export interface operations {
             /** @description Created */
             201: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9224,24 +7703,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example app.shop
                  */
-                name: string;
+                name: components["parameters"]["name-in-configuration"];
             };
             cookie?: never;
         };
@@ -9250,8 +7727,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9273,7 +7749,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -9281,7 +7757,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example app.shop
                  */
-                name: string;
+                name: components["parameters"]["name-in-configuration"];
             };
             cookie?: never;
         };
@@ -9325,24 +7801,22 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
                 /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
-                "If-Match"?: string;
+                "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
-                "If-None-Match"?: "*";
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example app.shop
                  */
-                name: string;
+                name: components["parameters"]["name-in-configuration"];
             };
             cookie?: never;
         };
@@ -9360,10 +7834,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    ETag: components["headers"]["ETag"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9400,17 +7872,17 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description Whether to include the values. */
                 values?: boolean;
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -9460,17 +7932,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example prices
                  */
-                name: string;
+                name: components["parameters"]["name-in-once"];
             };
             cookie?: never;
         };
@@ -9492,8 +7962,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9517,17 +7986,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example prices
                  */
-                name: string;
+                name: components["parameters"]["name-in-once"];
             };
             cookie?: never;
         };
@@ -9547,8 +8014,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9584,20 +8050,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example prices
                  */
-                name: string;
+                name: components["parameters"]["name-in-once"];
             };
             cookie?: never;
         };
@@ -9606,8 +8070,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9628,17 +8091,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example prices
                  */
-                name: string;
+                name: components["parameters"]["name-in-once"];
             };
             cookie?: never;
         };
@@ -9657,8 +8118,6 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9682,11 +8141,10 @@ export interface operations {
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
             404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -9697,17 +8155,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example prices
                  */
-                name: string;
+                name: components["parameters"]["name-in-once"];
             };
             cookie?: never;
         };
@@ -9725,8 +8181,6 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9735,11 +8189,10 @@ export interface operations {
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
             404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
@@ -9750,17 +8203,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example mail
                  */
-                name: string;
+                name: components["parameters"]["name-in-rate-limits"];
             };
             cookie?: never;
         };
@@ -9781,12 +8232,9 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`). */
-                    RateLimit?: string;
-                    /** @description For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods). */
-                    "RateLimit-Policy"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    RateLimit: components["headers"]["RateLimit"];
+                    "RateLimit-Policy": components["headers"]["RateLimit-Policy"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -9816,105 +8264,19 @@ export interface operations {
             504: components["responses"]["outcome-unknown"];
         };
     };
-    takeRateLimits: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "limits": [
-                 *         {
-                 *           "name": "mail",
-                 *           "limit": 100,
-                 *           "windowMs": 60000
-                 *         },
-                 *         {
-                 *           "name": "mail.example.com",
-                 *           "cost": 1,
-                 *           "limit": 10,
-                 *           "windowMs": 60000
-                 *         }
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["TakeRateLimitsRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`). */
-                    RateLimit?: string;
-                    /** @description For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods). */
-                    "RateLimit-Policy"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "limits": [
-                     *         {
-                     *           "name": "mail",
-                     *           "allowed": true,
-                     *           "remaining": 99,
-                     *           "retryAfterMs": 0,
-                     *           "resetMs": 60000
-                     *         },
-                     *         {
-                     *           "name": "mail.example.com",
-                     *           "allowed": true,
-                     *           "remaining": 9,
-                     *           "retryAfterMs": 0,
-                     *           "resetMs": 60000
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["TakeRateLimitsReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["rate-limited-or-quota-exceeded-or-too-many-waiters-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     giveBackRateLimit: {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example mail
                  */
-                name: string;
+                name: components["parameters"]["name-in-rate-limits"];
             };
             cookie?: never;
         };
@@ -9932,8 +8294,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9956,7 +8317,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path: {
@@ -9964,7 +8325,7 @@ export interface operations {
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example mail
                  */
-                name: string;
+                name: components["parameters"]["name-in-rate-limits"];
             };
             cookie?: never;
         };
@@ -10003,20 +8364,18 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
+                reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
                  * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
                  * @example mail
                  */
-                name: string;
+                name: components["parameters"]["name-in-rate-limits"];
             };
             cookie?: never;
         };
@@ -10025,8 +8384,7 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -10047,15 +8405,15 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names that start with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix"];
                 /** @description The maximum number of items to return. */
-                limit?: number;
+                limit?: components["parameters"]["limit"];
                 /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
+                after?: components["parameters"]["after"];
                 /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
+                delimiter?: components["parameters"]["delimiter"];
                 /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
+                consistency?: components["parameters"]["consistency"];
             };
             header?: never;
             path?: never;
@@ -10096,591 +8454,12 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
         };
     };
-    passFence: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example archive
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "fencingToken": 4294967338
-                 *     }
-                 */
-                "application/json": components["schemas"]["PassRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "resource": "archive",
-                     *       "highest": 4294967338
-                     *     }
-                     */
-                    "application/json": components["schemas"]["FenceReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["stale-token-or-idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    getFence: {
-        parameters: {
-            query?: {
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example archive
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "resource": "archive",
-                     *       "highest": 4294967338
-                     *     }
-                     */
-                    "application/json": components["schemas"]["FenceReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["wrong-kind"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    removeFence: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example archive
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    listFences: {
-        parameters: {
-            query?: {
-                /** @description List only names that start with this prefix. */
-                prefix?: string;
-                /** @description The maximum number of items to return. */
-                limit?: number;
-                /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
-                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "items": [
-                     *         {
-                     *           "resource": "archive",
-                     *           "highest": 4294967338
-                     *         }
-                     *       ],
-                     *       "next": "archive"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["FenceListReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    listSchedules: {
-        parameters: {
-            query?: {
-                /** @description List only names that start with this prefix. */
-                prefix?: string;
-                /** @description The maximum number of items to return. */
-                limit?: number;
-                /** @description The pagination cursor: the `next` value of the previous page. */
-                after?: string;
-                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
-                delimiter?: "/";
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "items": [
-                     *         {
-                     *           "name": "nightly",
-                     *           "queue": "reports",
-                     *           "message": {
-                     *             "body": {
-                     *               "report": "sales"
-                     *             }
-                     *           },
-                     *           "cron": "30 2 * * *",
-                     *           "timeZone": "Europe/Berlin",
-                     *           "missed": "once",
-                     *           "state": "active",
-                     *           "nextAt": "2026-02-01T01:30:00.000Z",
-                     *           "lastAt": "2026-01-31T01:30:00.000Z",
-                     *           "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
-                     *           "skippedRuns": 0,
-                     *           "principal": "reports"
-                     *         }
-                     *       ],
-                     *       "next": "nightly"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ScheduleListReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    getSchedule: {
-        parameters: {
-            query?: {
-                /** @description `stale` saves a ZooKeeper transaction, but may miss the last few seconds of writes while ZooKeeper changes its leader. */
-                consistency?: "linearizable" | "stale";
-            };
-            header?: never;
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example nightly
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "nightly",
-                     *       "queue": "reports",
-                     *       "message": {
-                     *         "body": {
-                     *           "report": "sales"
-                     *         }
-                     *       },
-                     *       "cron": "30 2 * * *",
-                     *       "timeZone": "Europe/Berlin",
-                     *       "missed": "once",
-                     *       "state": "active",
-                     *       "nextAt": "2026-02-01T01:30:00.000Z",
-                     *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
-                     *       "skippedRuns": 0,
-                     *       "principal": "reports"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ScheduleReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["wrong-kind"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    setSchedule: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example nightly
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "queue": "reports",
-                 *       "message": {
-                 *         "body": {
-                 *           "report": "sales"
-                 *         }
-                 *       },
-                 *       "cron": "30 2 * * *",
-                 *       "timeZone": "Europe/Berlin",
-                 *       "missed": "once"
-                 *     }
-                 */
-                "application/json": components["schemas"]["SetScheduleRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "nightly",
-                     *       "queue": "reports",
-                     *       "message": {
-                     *         "body": {
-                     *           "report": "sales"
-                     *         }
-                     *       },
-                     *       "cron": "30 2 * * *",
-                     *       "timeZone": "Europe/Berlin",
-                     *       "missed": "once",
-                     *       "state": "active",
-                     *       "nextAt": "2026-02-01T01:30:00.000Z",
-                     *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
-                     *       "skippedRuns": 0,
-                     *       "principal": "reports"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ScheduleReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    removeSchedule: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example nightly
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    pauseSchedule: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example nightly
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "nightly",
-                     *       "queue": "reports",
-                     *       "message": {
-                     *         "body": {
-                     *           "report": "sales"
-                     *         }
-                     *       },
-                     *       "cron": "30 2 * * *",
-                     *       "timeZone": "Europe/Berlin",
-                     *       "missed": "once",
-                     *       "state": "paused",
-                     *       "nextAt": null,
-                     *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
-                     *       "skippedRuns": 0,
-                     *       "principal": "reports"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ScheduleReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    resumeSchedule: {
-        parameters: {
-            query?: {
-                /** @description The reason for this action, recorded in the audit log. */
-                reason?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example nightly
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "nightly",
-                     *       "queue": "reports",
-                     *       "message": {
-                     *         "body": {
-                     *           "report": "sales"
-                     *         }
-                     *       },
-                     *       "cron": "30 2 * * *",
-                     *       "timeZone": "Europe/Berlin",
-                     *       "missed": "once",
-                     *       "state": "active",
-                     *       "nextAt": "2026-02-01T01:30:00.000Z",
-                     *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
-                     *       "skippedRuns": 0,
-                     *       "principal": "reports"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ScheduleReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     runTransaction: {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
             cookie?: never;
@@ -10739,8 +8518,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -10766,297 +8544,12 @@ export interface operations {
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
             404: components["responses"]["not-found-or-feature-disabled"];
-            409: components["responses"]["counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["counter-out-of-range-or-queue-full-or-idempotency-in-progress-or-wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
             422: components["responses"]["idempotency-mismatch"];
             429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    getTerraformState: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example shop
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description The strong entity tag of the value. */
-                    ETag?: string;
-                    /** @description The version number, starting at 1 when the key is created. */
-                    "X-Config-Version"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /** @example { "version": 4, "serial": 1, "lineage": "335ddd42-9427-f8dd-6f52-f5c0dd95bce2", "outputs": {}, "resources": [] } */
-                    "application/octet-stream": string;
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["not-found"];
-            409: components["responses"]["wrong-kind"];
-            410: components["responses"]["feature-disabled-410"];
-            413: components["responses"]["too-large"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-        };
-    };
-    putTerraformState: {
-        parameters: {
-            query?: {
-                /** @description The ID of the lock that Terraform holds on this state. */
-                ID?: string;
-            };
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example shop
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "version": 4,
-                 *       "serial": 1,
-                 *       "lineage": "335ddd42-9427-f8dd-6f52-f5c0dd95bce2",
-                 *       "outputs": {},
-                 *       "resources": []
-                 *     }
-                 */
-                "application/json": unknown;
-                "*/*": string;
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
-                    ETag?: string;
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "key": "terraform:shop",
-                     *       "version": 3,
-                     *       "size": 112,
-                     *       "contentType": "application/json",
-                     *       "modifiedAt": "2026-01-31T09:15:00.000Z",
-                     *       "modifiedBy": "10.0.0.7"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ConfigReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["wrong-kind"];
-            410: components["responses"]["lease-lost-or-feature-disabled-410"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            423: components["responses"]["state-locked"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-idempotency-in-progress-503-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    removeTerraformState: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example shop
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "key": "terraform:shop"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["ConfigRemovedReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["feature-disabled-410"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    lockForDapr: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example lockstore
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "resourceId": "report",
-                 *       "lockOwner": "billing-7",
-                 *       "expiryInSeconds": 60
-                 *     }
-                 */
-                "application/json": components["schemas"]["DaprLockRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "success": true
-                     *     }
-                     */
-                    "application/json": components["schemas"]["DaprLockReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-overloaded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    unlockForDapr: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
-                "Idempotency-Key"?: string;
-                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
-                "Idempotency-Retention"?: number;
-            };
-            path: {
-                /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example lockstore
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "resourceId": "report",
-                 *       "lockOwner": "billing-7"
-                 *     }
-                 */
-                "application/json": components["schemas"]["DaprUnlockRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "status": 0
-                     *     }
-                     */
-                    "application/json": components["schemas"]["DaprUnlockReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            404: components["responses"]["feature-disabled"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
             504: components["responses"]["outcome-unknown"];
@@ -11088,60 +8581,16 @@ export interface operations {
                      *         "sessionTimeoutMs": 10000,
                      *         "server": "127.0.0.1:2181",
                      *         "ensemble": [
-                     *           "127.0.0.1:2181"
+                     *           {
+                     *             "address": "127.0.0.1:2181",
+                     *             "state": "standalone"
+                     *           }
                      *         ]
-                     *       }
+                     *       },
+                     *       "ready": true
                      *     }
                      */
                     "application/json": components["schemas"]["StatusReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["authentication-unavailable"];
-        };
-    };
-    listHotResources: {
-        parameters: {
-            query?: {
-                /** @description The measure to rank by: total wait time (`waits`), total hold time (`holds`) or number of grants (`churn`). */
-                by?: "waits" | "holds" | "churn";
-                /** @description The maximum number of resources to return. */
-                limit?: number;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "by": "waits",
-                     *       "windowMs": 300000,
-                     *       "items": [
-                     *         {
-                     *           "kind": "locks",
-                     *           "name": "report",
-                     *           "grants": 15,
-                     *           "rejections": 2,
-                     *           "waits": 12,
-                     *           "waitedMs": 3400,
-                     *           "heldMs": 9000
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["HotReply"];
                 };
             };
             400: components["responses"]["invalid-request"];
