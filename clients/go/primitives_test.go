@@ -222,7 +222,8 @@ func TestCounterTTLIsSetAtCreationAndReplacedBySet(t *testing.T) {
 	if left := must(counter.Get(ctx))(t).ExpiresInMs; left == nil || *left > time.Hour.Milliseconds() {
 		t.Errorf("After the increment, the counter expires in %v.", left)
 	}
-	if left := must(counter.Set(ctx, 0, &lockservice.SetCounterOptions{TTL: 24 * time.Hour}))(t).ExpiresInMs; left == nil || *left <= time.Hour.Milliseconds() {
+	day := &lockservice.SetCounterOptions{TTL: 24 * time.Hour}
+	if left := must(counter.Set(ctx, 0, day))(t).ExpiresInMs; left == nil || *left <= time.Hour.Milliseconds() {
 		t.Errorf("After a Set with a TTL, the counter expires in %v.", left)
 	}
 	if left := must(counter.Set(ctx, 0))(t).ExpiresInMs; left != nil {

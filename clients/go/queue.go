@@ -75,7 +75,8 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 	o := optionsOf(options)
 	ttl := orDefault(o.Lease, defaultMessageLease)
 	send := func(call call) (response, error) { return q.client.requester.send(ctx, call) }
-	call := leaseRequest(q.path("dequeue"), Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}, o.Wait)
+	body := Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}
+	call := leaseRequest(q.path("dequeue"), body, o.Wait)
 	call.onAbandoned = q.returnAbandoned
 	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
 	// estimate leaves too little lease time, so the leases are extended before they are used.

@@ -129,6 +129,10 @@ internal static class Program
         {
             ErrorOutput.Write($"{failure.Problem.Detail} Set its address with --url or ${LockServiceOptions.UrlVariable}.");
         }
+        else if (failure.Code == ErrorCodes.StoreUnavailable)
+        {
+            ErrorOutput.Write($"{failure.Message} The service is running. Run 'lockctl status' to see the state of ZooKeeper.");
+        }
         else
         {
             ErrorOutput.Write(failure.Message);

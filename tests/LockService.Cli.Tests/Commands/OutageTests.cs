@@ -22,6 +22,6 @@ public sealed class OutageTests
         Assert.Equal((125, 125), (status.ExitCode, exitCode));
         Assert.Matches($"not ready\n\nZOOKEEPER SERVER +STATE\n{server} +unreachable$", status.Output);
         Assert.EndsWith("the instance is not ready: it is not connected to ZooKeeper.", status.Errors, StringComparison.Ordinal);
-        Assert.EndsWith("(store-unavailable)", errors, StringComparison.Ordinal);
+        Assert.Contains("(store-unavailable) The service is running.", errors, StringComparison.Ordinal);
     }
 }

@@ -22,8 +22,8 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
 
     /**
      * Reads an error response. One without problem details comes from a proxy, whose status says nothing about the request: Traefik returns
-     * 404 while no instance is ready, and Varnish returns 503 if its connection breaks after the request was applied. Such a response counts
-     * as a broken connection, but may have a Retry-After header.
+     * 404 while no instance is ready, and Varnish returns 503 if its connection breaks after the request was applied. Such a response
+     * counts as a broken connection, but may have a Retry-After header.
      */
     static Problem of(String baseUrl, Response response) {
         boolean isProblemJson = response.header("Content-Type").startsWith("application/problem+json");

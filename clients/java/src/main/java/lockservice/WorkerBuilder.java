@@ -40,8 +40,8 @@ public final class WorkerBuilder<T> {
     }
 
     /**
-     * Sets a fixed delay, up to 7 days, before a message is redelivered after its handler failed. By default the queue's backoff applies.
-     * If the queue has none, the delay is 1 s and doubles with each further failure, up to 5 minutes.
+     * Sets a fixed delay, up to 7 days, before a message is redelivered after its handler failed. By default the queue's backoff applies,
+     * which starts at 1 s unless the queue sets another, and doubles with each further failure, up to 5 minutes.
      */
     public WorkerBuilder<T> retryDelay(Duration delay) {
         if (delay.isNegative() || delay.compareTo(MAX_RETRY_DELAY) > 0) {
