@@ -73,6 +73,18 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
             _ => null,
         };
 
+    /// <summary>
+    /// Successful renewals would bury a lock's history, and a release is logged as the end of its lease. A batch release stays, because it
+    /// can also end the leases of group members, which have no such entry.
+    /// </summary>
+    private static bool IsRoutine(HttpContext context) =>
+        OperationOf(context) switch
+        {
+            "renew" or "extend" => true,
+            "release" or "resign" => context.Request.RouteValues.ContainsKey(LoggedPath.Name),
+            _ => false,
+        };
+
     private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));
 
     /// <summary>Classifies a finished request, or returns null if it is not audited.</summary>
@@ -88,9 +100,8 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
             return AuditCategory.Rejection;
         }
 
-        // Successful renewals would bury a lock's history, and a successful release is logged as the end of its lease.
         string method = context.Request.Method;
-        bool isRoutine = status < 400 && OperationOf(context) is "renew" or "extend" or "release" or "resign";
+        bool isRoutine = status < 400 && IsRoutine(context);
         if (isRoutine || access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
         {
             return _options.AuditReads && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
