@@ -183,7 +183,7 @@ paths:
       tags:
         - Counters
       summary: Increment a counter
-      description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged.'
+      description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.'
       operationId: incrementCounter
       parameters:
         - $ref: '#/components/parameters/name-in-counters'
@@ -905,7 +905,7 @@ paths:
       tags:
         - Counters
       summary: 'Get a counter, or wait for a value'
-      description: 'The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304.'
+      description: 'The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304. An expired counter does not exist.'
       operationId: getCounter
       parameters:
         - $ref: '#/components/parameters/name-in-counters'
@@ -969,7 +969,7 @@ paths:
       tags:
         - Counters
       summary: Set a counter
-      description: 'Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter''s `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.'
+      description: 'Sets the value and the TTL, and creates the counter if it does not exist. Without `ttlMs`, the counter no longer expires. For compare-and-set, send the counter''s `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.'
       operationId: setCounter
       parameters:
         - $ref: '#/components/parameters/name-in-counters'
@@ -1773,6 +1773,9 @@ paths:
           application/json:
             schema:
               $ref: '#/components/schemas/RedriveRequest'
+            example:
+              messageIds:
+                - 6d0e2c97b1f04a35-7e3a91c4-5-42
       responses:
         '200':
           description: OK
@@ -5381,6 +5384,13 @@ components:
             - integer
           description: ' Default: 0.'
           format: int64
+        ttlMs:
+          maximum: 34560000000
+          minimum: 1
+          type:
+            - 'null'
+            - integer
+          format: int64
       additionalProperties: false
       description: Increments a counter.
     IncrementReply:
@@ -5708,7 +5718,7 @@ components:
             code:
               const: limit-mismatch
               type: string
-      description: 'The request''s limit, number of parties or number of partitions differs from the value that is in effect.'
+      description: The request's limit or number of partitions differs from the value that is in effect.
     ListedLockReply:
       required:
         - held
@@ -7183,6 +7193,13 @@ components:
         value:
           type: integer
           description: The new value.
+          format: int64
+        ttlMs:
+          maximum: 34560000000
+          minimum: 1
+          type:
+            - 'null'
+            - integer
           format: int64
       additionalProperties: false
       description: Sets a counter's value.

@@ -1,4 +1,3 @@
-using LockService.Store.Requests;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -5,7 +5,6 @@ using LockService.Contracts.Counters;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.RateLimits;
-using LockService.Contracts.Queues;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;

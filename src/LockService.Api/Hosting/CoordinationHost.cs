@@ -1,4 +1,3 @@
-using LockService.Api.Access;
 using LockService.Api.Settings;
 using LockService.EmbeddedStore;
 using LockService.Recipes;

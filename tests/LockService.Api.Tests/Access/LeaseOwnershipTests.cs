@@ -1,6 +1,5 @@
 using System.Security.Claims;
 using LockService.Api.Access;
-using LockService.Testing;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

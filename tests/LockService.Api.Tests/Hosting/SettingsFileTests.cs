@@ -74,7 +74,7 @@ public sealed class SettingsFileTests : IDisposable
     [InlineData(99, 1)]
     [InlineData(100, 0)]
     public void Share_that_would_not_protect_the_other_principals_is_an_error(int percent, int errors) =>
-        Assert.Equal(errors, TestSettings.ErrorsOf([$"--LockService:PrincipalSharePercent={percent}"]).Count());
+        Assert.Equal(errors, TestSettings.ErrorsOf([$"--LockService:PrincipalSharePercent={percent}"]).Count);
 
     private static async Task<(string What, long Limit)> RefusalAsync(Func<Task<Answer>> ask)
     {

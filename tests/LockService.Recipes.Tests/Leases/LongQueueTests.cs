@@ -2,7 +2,6 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
-using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;

@@ -1,6 +1,5 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Listing;
-using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using Xunit;
 

@@ -88,7 +88,8 @@ public sealed class OutageLogTests
     {
         using var logs = new OutageLogFilter(_log.NewFactory(), () => isReady);
 
-        BackgroundFailure.Log(logs.CreateLogger("sweeps"), LogLevel.Information, "A sweep ended early", "No response");
+        ILogger sweeps = logs.CreateLogger("sweeps");
+        BackgroundFailure.Log(sweeps, LogLevel.Information, "A sweep ended early", "No response");
 
         Assert.Equal(lines, _log.Count);
     }

@@ -2,7 +2,6 @@ using LockService.Recipes;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
-using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Sessions;
 using LockService.Testing;

@@ -1,7 +1,6 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Store;
-using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
 
 namespace LockService.Recipes.Queues.Enqueueing;
