@@ -101,8 +101,9 @@ public sealed class DataRateTests
             Coordination[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(site))];
             Coordination instance = instances[0];
 
-            // Create the directory first. A write that fails for lack of it has already counted against the rate.
+            // Create the directories first. A write that fails for lack of one has already counted against the rate.
             Assert.NotNull(await PutAsync(instance, Json(1)));
+            Assert.Single(await EnqueueAsync(instance, Json(1)));
             await site.PassAsync(TimeSpan.FromSeconds(1));
 
             await AsAsync(Greedy, () => PutAsync(instance, new byte[512 * 1024]));
