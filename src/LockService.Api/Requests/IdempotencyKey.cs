@@ -154,11 +154,7 @@ internal static class IdempotencyKeyExtensions
     );
 
     /// <summary>Accepts the idempotency key on the endpoint, and documents it and its errors.</summary>
-    /// <param name="endpoint">The endpoint.</param>
-    /// <param name="inProgress">
-    /// The problem returned while the original request is still in flight. Default: <see cref="ProblemKind.IdempotencyInProgress"/>.
-    /// </param>
-    internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint, ProblemKind? inProgress = null) =>
+    internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithMetadata(
                 new TakesIdempotencyKey(),
@@ -168,7 +164,7 @@ internal static class IdempotencyKeyExtensions
                     "Present and `true` if the response is replayed from an earlier request with the same key."
                 )
             )
-            .WithProblem<IdempotencyInProgressException>(inProgress ?? ProblemKind.IdempotencyInProgress)
+            .WithProblem<IdempotencyInProgressException>(ProblemKind.IdempotencyInProgress)
             .WithProblems(ProblemKind.IdempotencyMismatch);
 
     /// <summary>

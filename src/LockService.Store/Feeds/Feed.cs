@@ -125,13 +125,6 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     protected virtual Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken) =>
         Task.CompletedTask;
 
-    /// <summary>Reads any further data that <see cref="Apply"/> needs for these znodes. Does nothing by default.</summary>
-    protected virtual Task ReadRelatedAsync(
-        ZooKeeperClient client,
-        IReadOnlyDictionary<string, NodeData> nodes,
-        CancellationToken cancellationToken
-    ) => Task.CompletedTask;
-
     /// <summary>Processes one watch event. The znode may have changed again since.</summary>
     /// <param name="type">The type of the watch event.</param>
     /// <param name="name">The name of the child; empty for the directory itself.</param>
@@ -227,7 +220,6 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
                 .Distinct(),
         ];
         IReadOnlyDictionary<string, NodeData> nodes = await ReadAsync(client, reads, names);
-        await ReadRelatedAsync(client, nodes, _loop.Stopping);
         for (int i = 0; i < reports.Count; i++)
         {
             // AtomicWrite.CreateListed creates a znode, deletes it and creates it again in one transaction. Only the last creation is a
