@@ -1,6 +1,6 @@
 """Runs clients that share locks and a queue while one of three instances is killed every 5 s.
 
-    python3 kills.py --service LockService.Api.dll [--minutes 10] DRIVER... [-- DRIVER...]
+    python3 kills.py --service LockService.Api.dll --zookeeper HOST:PORT [--minutes 10] DRIVER... [-- DRIVER...]
 
 DRIVER is the command that starts a client's driver (see README.md). Each driver runs twice. The run fails if two
 clients held a lock at the same time, if a fencing token did not increase, or if a message was lost.
@@ -14,12 +14,10 @@ import random
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import urllib.request
 from collections import Counter
-from pathlib import Path
 from typing import Any
 
 from run import Driver, Failure
@@ -143,45 +141,45 @@ def find_violations(holds: list[tuple[str, float, float, int]]) -> list[str]:
     return violations
 
 
+def wait_until_ready(instances: list[Instance]) -> None:
+    while not all(one.is_ready() for one in instances):
+        time.sleep(0.5)
+
+
 def main() -> int:
     options = argparse.ArgumentParser(description="Checks clients while service instances are killed.")
     options.add_argument("--service", required=True, metavar="ASSEMBLY", help="LockService.Api.dll")
+    options.add_argument("--zookeeper", required=True, metavar="HOST:PORT", help="a ZooKeeper for tests; each run leaves its own root znode")
     options.add_argument("--minutes", type=float, default=10)
     options.add_argument("driver", nargs=argparse.REMAINDER, help="the commands of drivers, with -- between them")
     given = options.parse_args()
     drivers = [one.split("\n") for one in "\n".join(given.driver).split("\n--\n")]
-    port = free_port()
     instances: list[Instance] = []
     stop = threading.Event()
-    with tempfile.TemporaryDirectory() as data:
-        try:
-            store = Instance(given.service, "--LockService:Store=embedded", f"--LockService:DataDirectory={Path(data)}", f"--LockService:EmbeddedPort={port}")
-            instances.append(store)
-            served = [
-                Instance(given.service, "--LockService:Store=zookeeper", f"--LockService:ZooKeeper=127.0.0.1:{port}")
-                for _ in range(INSTANCES)
-            ]
-            instances += served
-            while not all(one.is_ready() for one in instances):
-                time.sleep(0.5)
-            urls = [one.url for one in served]
-            clients = [Client(i, command, urls[i % INSTANCES :] + urls[: i % INSTANCES], stop) for i, command in enumerate(drivers * 2)]
-            for client in clients:
-                client.start()
-            end = time.monotonic() + given.minutes * 60
-            kills = 0
-            while time.monotonic() < end and not stop.wait(5):
-                victim = served[kills % INSTANCES]
-                victim.kill()
-                victim.start()
-                kills += 1
-            stop.set()
-            for client in clients:
-                client.join()
-            left = drain(store.url)
-        finally:
-            for one in instances:
-                one.kill()
+    settings = [f"--LockService:ZooKeeper={given.zookeeper}", f"--LockService:Root=/kills-{random.getrandbits(32):08x}"]
+    try:
+        for _ in range(INSTANCES):
+            instances.append(Instance(given.service, *settings))
+        wait_until_ready(instances)
+        urls = [one.url for one in instances]
+        clients = [Client(i, command, urls[i % INSTANCES :] + urls[: i % INSTANCES], stop) for i, command in enumerate(drivers * 2)]
+        for client in clients:
+            client.start()
+        end = time.monotonic() + given.minutes * 60
+        kills = 0
+        while time.monotonic() < end and not stop.wait(5):
+            victim = instances[kills % INSTANCES]
+            victim.kill()
+            victim.start()
+            kills += 1
+        stop.set()
+        for client in clients:
+            client.join()
+        wait_until_ready(instances)
+        left = drain(urls[0])
+    finally:
+        for one in instances:
+            one.kill()
 
     holds = [hold for client in clients for hold in client.holds]
     sent = {body for client in clients for body in client.sent}
