@@ -75,7 +75,7 @@ export interface paths {
         put?: never;
         /**
          * Increment a counter
-         * @description Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged.
+         * @description Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
          */
         post: operations["incrementCounter"];
         delete?: never;
@@ -377,12 +377,12 @@ export interface paths {
         };
         /**
          * Get a counter, or wait for a value
-         * @description The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304.
+         * @description The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304. An expired counter does not exist.
          */
         get: operations["getCounter"];
         /**
          * Set a counter
-         * @description Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.
+         * @description Sets the value and the TTL, and creates the counter if it does not exist. Without `ttlMs`, the counter no longer expires. For compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.
          */
         put: operations["setCounter"];
         post?: never;
@@ -2018,6 +2018,8 @@ export interface components {
              * @description Default: 0.
              */
             initial?: null | number;
+            /** Format: int64 */
+            ttlMs?: null | number;
         };
         /** @description The result of an increment. */
         IncrementReply: {
@@ -2238,7 +2240,7 @@ export interface components {
              */
             permits?: number;
         };
-        /** @description The request's limit, number of parties or number of partitions differs from the value that is in effect. */
+        /** @description The request's limit or number of partitions differs from the value that is in effect. */
         LimitMismatchProblem: components["schemas"]["Problem"] & {
             /**
              * Format: int64
@@ -3111,6 +3113,8 @@ export interface components {
              * @description The new value.
              */
             value: number;
+            /** Format: int64 */
+            ttlMs?: null | number;
         };
         /** @description A request to set a counter's value. */
         SetCounterRequest: {
@@ -6013,6 +6017,13 @@ export interface operations {
         };
         requestBody?: {
             content: {
+                /**
+                 * @example {
+                 *       "messageIds": [
+                 *         "6d0e2c97b1f04a35-7e3a91c4-5-42"
+                 *       ]
+                 *     }
+                 */
                 "application/json": components["schemas"]["RedriveRequest"];
             };
         };

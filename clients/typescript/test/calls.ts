@@ -106,9 +106,15 @@ export function testCalls(): void {
   test("a job whose reopen failed is not released as done", async () => {
     const { fetch, requests } = script(granted, problem(503, "store-unavailable"));
     const client = new Client({ fetch, retryTimeoutMs: 0 });
-    await assert.rejects(client.withLock("n", (lease) => client.locks.reopen(lease), { minHoldMs: 60_000 }), Unavailable);
+    await assert.rejects(
+      client.withLock("n", (lease) => client.locks.reopen(lease), { minHoldMs: 60_000 }),
+      Unavailable,
+    );
     await client.close();
-    assert.deepEqual(requests.filter(({ url }) => url.endsWith("/leases/release")), []);
+    assert.deepEqual(
+      requests.filter(({ url }) => url.endsWith("/leases/release")),
+      [],
+    );
   });
 
   test("a job that lost its lease is not released as done", async (context) => {
@@ -119,7 +125,10 @@ export function testCalls(): void {
     const stall = () => void context.mock.method(performance, "now", () => start + 3_000_000);
     await assert.rejects(client.withLock("n", stall, { minHoldMs: 60_000 }), LeaseLost);
     await client.close();
-    assert.deepEqual(requests.filter(({ url }) => url.endsWith("/leases/release")), []);
+    assert.deepEqual(
+      requests.filter(({ url }) => url.endsWith("/leases/release")),
+      [],
+    );
   });
 
   test("rejections are typed errors and are not retried", async () => {
