@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -43,6 +45,52 @@ func TestReorderedRenewalDoesNotShortenLease(t *testing.T) {
 	lease.extend(now() + time.Minute)
 	if lease.Remaining() < 59*time.Minute {
 		t.Error(lease.Remaining())
+	}
+}
+
+// clientOf returns a client of a server that grants every request, after passing its path and body to record.
+func clientOf(t *testing.T, record func(path, body string)) *Client {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		record(r.URL.Path, string(body))
+		_, _ = io.WriteString(w, `{"leaseId":"l","ttlMs":3600000}`)
+	}))
+	t.Cleanup(server.Close)
+	client, err := New(&Options{URLs: []string{server.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { client.Close() })
+	return client
+}
+
+func TestLostLockIsReleasedUnlessItHasAMinHold(t *testing.T) {
+	for minHold, expected := range map[time.Duration]int64{0: 1, time.Hour: 0} {
+		var releases atomic.Int64
+		client := clientOf(t, func(path, _ string) {
+			if strings.HasSuffix(path, "/release") {
+				releases.Add(1)
+			}
+		})
+		lose := func(_ context.Context, lease *Lease) error { return lease.end(ErrLeaseLost) }
+		if err := client.WithLock(context.Background(), "job", lose, &LockOptions{MinHold: minHold}); !errors.Is(err, ErrLeaseLost) {
+			t.Fatal(err)
+		}
+		client.Close()
+		if releases.Load() != expected {
+			t.Errorf("With a MinHold of %v, %d releases were sent.", minHold, releases.Load())
+		}
+	}
+}
+
+func TestZeroBackoffIsSent(t *testing.T) {
+	var sent atomic.Value
+	client := clientOf(t, func(_, body string) { sent.Store(strings.TrimSpace(body)) })
+	if _, err := client.Queue("q").Set(context.Background(), QueueSettings{Backoff: new(time.Duration)}); err != nil {
+		t.Fatal(err)
+	}
+	if sent.Load() != `{"backoffMs":0}` {
+		t.Error(sent.Load())
 	}
 }
 

@@ -70,7 +70,7 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
 		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
 			if result, err = m.requester.send(ctx, call); err == nil {
-				lease, err = m.hold(result, path)
+				lease, err = m.hold(result, path, reopenPath != "")
 			}
 			if lease != nil && (lease.Check() != nil || ctx.Err() != nil) {
 				// The caller has cancelled, or the response took so long that the lease has almost expired.
@@ -93,18 +93,19 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 }
 
 // hold starts renewing the lease that a response grants. It returns nil if the response has none.
-func (m *leaseManager) hold(result response, route string) (*Lease, error) {
+func (m *leaseManager) hold(result response, route string, hasMinHold bool) (*Lease, error) {
 	var g grant
 	if err := result.decode(&g); err != nil || g.LeaseID == "" {
 		return nil, err
 	}
 	lease := &Lease{
-		id:      NewSecret(g.LeaseID),
-		ttl:     milliseconds(g.TTLMs),
-		route:   route,
-		manager: m,
-		token:   g.FencingToken,
-		expiry:  g.expiry(result.sentAt),
+		id:         NewSecret(g.LeaseID),
+		ttl:        milliseconds(g.TTLMs),
+		route:      route,
+		hasMinHold: hasMinHold,
+		manager:    m,
+		token:      g.FencingToken,
+		expiry:     g.expiry(result.sentAt),
 	}
 	m.renewer.add(lease)
 	return lease, nil
@@ -168,7 +169,7 @@ func (m *leaseManager) renew(ctx context.Context, lease *Lease) error {
 func (m *leaseManager) release(lease *Lease) bool {
 	defer m.begin()()
 	m.renewer.remove(lease)
-	return m.releaseIDs([]string{lease.ID()}, lease.Remaining(), lease.route)
+	return lease.isInterruptedJob() || m.releaseIDs([]string{lease.ID()}, lease.Remaining(), lease.route)
 }
 
 // releaseIDs releases leases, and stops retrying once they would have expired anyway. It returns false if the service reports that one of
@@ -238,7 +239,7 @@ func (m *leaseManager) close() {
 	var remaining time.Duration
 	for _, lease := range m.renewer.leases() {
 		m.renewer.remove(lease)
-		if lease.beginRelease(ErrClosed) {
+		if lease.beginRelease(ErrClosed) && !lease.isInterruptedJob() {
 			ids, remaining = append(ids, lease.ID()), longer(remaining, lease.Remaining())
 		}
 	}

@@ -213,8 +213,10 @@ type QueueSettings struct {
 	// MaxDeliveries is how often a message is delivered before it becomes a dead letter.
 	MaxDeliveries int
 	// Backoff is the delay after a message's first nack. It doubles with each further delivery, up to MaxBackoff. Default: 1 s.
-	// To redeliver a message at once, use [Queue.NackAfter].
-	Backoff, MaxBackoff time.Duration
+	// A pointer to 0 redelivers messages at once.
+	Backoff *time.Duration
+	// MaxBackoff is the longest delay after a nack.
+	MaxBackoff time.Duration
 	// OnDeadLetter is "continue" or "stop". With "stop", a dead letter blocks the later messages that have the same GroupID.
 	OnDeadLetter string
 	// Deduplicate sets how long a deduplication key applies: "window" for the DeduplicationWindow, or "until-acked" for as long as the
@@ -226,12 +228,16 @@ type QueueSettings struct {
 
 // Set sets the queue's settings, and creates the queue if necessary.
 func (q *Queue) Set(ctx context.Context, settings QueueSettings) (QueueState, error) {
-	return sendJSON[QueueState](ctx, q.client.requester, q.put(omitZero(Object{
+	body := omitZero(Object{
 		"maxLength": settings.MaxLength, "maxDeliveries": settings.MaxDeliveries,
-		"backoffMs": option("Backoff", settings.Backoff), "maxBackoffMs": option("MaxBackoff", settings.MaxBackoff),
+		"maxBackoffMs": option("MaxBackoff", settings.MaxBackoff),
 		"onDeadLetter": settings.OnDeadLetter, "deduplicate": settings.Deduplicate,
 		"deduplicationWindowMs": option("DeduplicationWindow", settings.DeduplicationWindow),
-	})))
+	})
+	if settings.Backoff != nil {
+		body["backoffMs"] = option("Backoff", *settings.Backoff)
+	}
+	return sendJSON[QueueState](ctx, q.client.requester, q.put(body))
 }
 
 // Remove deletes the queue and all its messages.

@@ -195,7 +195,8 @@ func TestRedriveRequeuesDeadLetters(t *testing.T) {
 func TestQueueBackoffAppliesUnlessDelayIsGiven(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("backoff")
-	must(queue.Set(ctx, lockservice.QueueSettings{Backoff: 5 * time.Minute}))(t)
+	backoff := 5 * time.Minute
+	must(queue.Set(ctx, lockservice.QueueSettings{Backoff: &backoff}))(t)
 	must(queue.EnqueueAll(ctx, 1, 2, 3))(t)
 	consuming, stop := context.WithCancel(ctx)
 	defer stop()

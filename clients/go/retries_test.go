@@ -86,6 +86,7 @@ func TestURLWithoutSchemeIsRejected(t *testing.T) {
 
 func TestDurationWithoutUnitIsRejectedWithItsNameAndValue(t *testing.T) {
 	t.Parallel()
+	withoutUnit := time.Duration(30)
 	url, requests := scripted(t, "")
 	c := connect(url)
 	errorOf := func(_ any, err error) error { return err }
@@ -101,7 +102,7 @@ func TestDurationWithoutUnitIsRejectedWithItsNameAndValue(t *testing.T) {
 		{"TTL", errorOf(c.Semaphore("x").Acquire(ctx, &lockservice.SemaphoreOptions{TTL: 30}))},
 		{"TTL", errorOf(c.Election("x").Campaign(ctx, &lockservice.ElectionOptions{TTL: 30}))},
 		{"TTL", c.Once("x").Get(ctx, nil, nil, &lockservice.OnceOptions{TTL: 30})},
-		{"Backoff", errorOf(c.Queue("x").Set(ctx, lockservice.QueueSettings{Backoff: 30}))},
+		{"Backoff", errorOf(c.Queue("x").Set(ctx, lockservice.QueueSettings{Backoff: &withoutUnit}))},
 		{"Lease", c.Queue("x").Consume(running, handle, &lockservice.ConsumeOptions{Lease: 30})},
 		{"RetryDelay", c.Queue("x").Consume(running, handle, &lockservice.ConsumeOptions{RetryDelay: 30})},
 	} {

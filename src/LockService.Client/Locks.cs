@@ -167,7 +167,8 @@ public sealed record LockOptions : LeaseOptions
     /// <summary>
     /// How long after the grant the lock stays unavailable to other clients, even once it is released. <see cref="LockHandle.ReopenAsync"/>
     /// ends this early. A request with a minimum hold waits only for a run that is still in progress: once that holder releases the lock
-    /// normally, the request fails with <see cref="AlreadyRanProblem"/>. Default 0, range 0 to 31 days.
+    /// normally, the request fails with <see cref="AlreadyRanProblem"/>. A lost lease is left to expire instead, so that another client
+    /// runs the job. Default 0, range 0 to 31 days.
     /// </summary>
     public TimeSpan MinHold { get; init; }
 }

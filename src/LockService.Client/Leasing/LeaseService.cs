@@ -52,7 +52,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <param name="isTry">Whether to return null instead of throwing if the resource is taken.</param>
     /// <param name="options">The wait and the TTL.</param>
     /// <param name="cancellationToken">Leaves the queue. A grant that races with the cancellation is released.</param>
-    /// <param name="release">Releases an unused lease; null for an ordinary release.</param>
+    /// <param name="reopen">Releases an unused lock that has a minimum hold; null for any other lease.</param>
     /// <exception cref="LockServiceException">The service rejected the request, or was unavailable until the wait ended.</exception>
     internal async Task<Granted<TReply>?> AcquireAsync<TRequest, TReply>(
         string path,
@@ -61,7 +61,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         bool isTry,
         LeaseOptions options,
         CancellationToken cancellationToken,
-        Func<Lease, Task>? release = null
+        Func<Lease, Task>? reopen = null
     )
         where TReply : class
     {
@@ -73,7 +73,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         long start = _clock.GetTimestamp();
         try
         {
-            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, release ?? ReleaseAsync, cancellationToken)
+            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, reopen, cancellationToken)
                 .ConfigureAwait(false);
             outcome = granted is null ? "timeout" : "granted";
 
@@ -112,7 +112,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         Func<TReply, LeaseTerms> terms,
         bool isTry,
         LeaseOptions options,
-        Func<Lease, Task> release,
+        Func<Lease, Task>? reopen,
         CancellationToken cancellationToken
     )
         where TReply : class
@@ -120,6 +120,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         long start = _clock.GetTimestamp();
         bool isUnlimited = options.Wait == Timeout.InfiniteTimeSpan;
         TimeSpan wait = options.Wait;
+        Func<Lease, Task> release = reopen ?? ReleaseAsync;
         Call? lastCall = null;
         while (true)
         {
@@ -140,7 +141,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
             {
                 TReply reply = result.Read<TReply>();
                 LeaseTerms granted = terms(reply);
-                var lease = new Lease(granted.LeaseId, result.SentAt, granted.Duration, options.MarginOrDefault, _clock) { Route = path };
+                var lease = new Lease(granted.LeaseId, result.SentAt, granted.Duration, options.MarginOrDefault, _clock)
+                {
+                    Route = path,
+                    HasMinHold = reopen is not null,
+                };
                 if (lease.IsHeld)
                 {
                     return new Granted<TReply>(reply, lease);
@@ -175,11 +180,15 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>Returns the handle of a lease that this client holds, or null.</summary>
     internal LeaseHandle? Find(string leaseId) => _renewals.FindHolder(leaseId) as LeaseHandle;
 
-    /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
+    /// <summary>Releases a lease. If its job was interrupted or the service is unavailable, the lease is left to expire.</summary>
     internal async Task ReleaseAsync(Lease lease)
     {
+        bool isInterruptedJob = lease.IsInterruptedJob;
         Forget(lease);
-        await ReleaseAsync([lease]).ConfigureAwait(false);
+        if (!isInterruptedJob)
+        {
+            await ReleaseAsync([lease]).ConfigureAwait(false);
+        }
     }
 
     /// <summary>
@@ -214,7 +223,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         IReadOnlyList<Lease> held = _renewals.RemoveAll();
         _renewals.Dispose();
         _revoked.Dispose();
-        foreach (Lease[] part in held.Chunk(RenewLeasesRequest.MaxLeases))
+        foreach (Lease[] part in held.Where(lease => !lease.IsInterruptedJob).Chunk(RenewLeasesRequest.MaxLeases))
         {
             Array.ForEach(part, lease => lease.GiveUp());
             await ReleaseAsync(part).ConfigureAwait(false);

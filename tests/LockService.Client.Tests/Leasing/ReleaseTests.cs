@@ -37,6 +37,26 @@ public sealed class ReleaseTests
         Assert.DoesNotContain(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task Lost_lock_is_released_unless_it_has_a_minimum_hold(int minHoldHours, bool isReleased)
+    {
+        using FakeService service = RespondWith(Grant(), new HttpResponseMessage());
+        await using (LockServiceClient client = service.NewClient())
+        {
+            await using LockHandle held = await client.Locks.AcquireAsync(
+                "a",
+                new LockOptions { MinHold = TimeSpan.FromHours(minHoldHours) }
+            );
+
+            // As after failed renewals, the service would still accept a release.
+            held.Lease.Lose();
+        }
+
+        Assert.Equal(isReleased, service.Addresses.Any(address => address.AbsolutePath == "/v1/leases/release"));
+    }
+
     [Fact]
     public async Task Released_lease_is_not_reported_as_lost_after_its_deadline()
     {

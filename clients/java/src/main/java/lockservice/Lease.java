@@ -171,12 +171,12 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Releases the lease. It may be called more than once, works in an interrupted thread, and never throws: if the service is
-     * unreachable, the lease expires.
+     * unreachable, the lease expires. A lost lock with a minimum hold time is left to expire, so that another client runs the job.
      *
      * @return false if the lease had been lost or the client closed, so that the work may have overlapped with another holder's work
      */
     public boolean release() {
-        if (leases.claimRelease(state)) {
+        if (leases.claimRelease(state) && !isInterruptedJob()) {
             leases.release(List.of(state), resource.path, Clock.FOREVER);
         }
         return state.status() == LeaseState.Status.RELEASED;
@@ -184,6 +184,7 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Releases a lock and cancels the rest of its minimum hold time, for example because the job failed and another client should run it.
+     * If this fails, the lease is left to expire, which has the same effect.
      *
      * @throws LeaseLostException if the lease had ended
      */
@@ -214,6 +215,11 @@ public final class Lease implements AutoCloseable {
         return "Lease[" + resource + ", fencingToken=" + fencingToken() + ", " + state.status() + "]";
     }
 
+    /** Returns whether a release would count a job as done although it lost its lease. */
+    boolean isInterruptedJob() {
+        return hasMinHold && state.status() == LeaseState.Status.LOST;
+    }
+
     Fields withId(Fields fields) {
         return fields.with("leaseId", state.id);
     }
@@ -242,7 +248,8 @@ public final class Lease implements AutoCloseable {
         } catch (LockServiceException e) {
             if (e instanceof OutcomeUnknownException) {
                 state.mayBeReleased();
-            } else if (!e.isTransient()) {
+            } else if (!e.isTransient() && !hasMinHold) {
+                // With a minimum hold time, a plain release would count the job as done.
                 leases.release(List.of(state), resource.path, Requester.CLEANUP_TIMEOUT);
             }
             throw e;

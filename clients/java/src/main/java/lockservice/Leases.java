@@ -147,6 +147,9 @@ final class Leases {
     void close() {
         List<LeaseState> idle = new ArrayList<>();
         for (Lease lease : held.values()) {
+            if (lease.isInterruptedJob()) {
+                continue;
+            }
             lease.state.end(LeaseState.Status.CLOSED, "ended because the client was closed");
             if (!lease.outlivesClient && claimRelease(lease.state)) {
                 idle.add(lease.state);
