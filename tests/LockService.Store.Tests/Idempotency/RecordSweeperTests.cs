@@ -182,14 +182,18 @@ public sealed class RecordSweeperTests
             await IncrementAsync(distant, "k");
             await current.SweepAsync(default);
             await former.SweepAsync(default);
-            await site.PassAsync(s_retention + s_moment);
+            await site.PassAsync(s_retention - (s_moment / 2));
+            await former.SweepAsync(default);
+            await site.PassAsync(s_moment);
             slow.Latency = TimeSpan.FromMilliseconds(200);
 
             // With a round trip of 400 ms, the former sweeper finishes its two reads after 800 ms, and its delete reaches ZooKeeper after 1
-            // s. In between, the current sweeper deletes the expired record, and a client reuses the key. The late delete must not remove
-            // the new record.
+            // s. In between, the current sweeper takes over and deletes the expired record, and a client reuses the key. The late delete
+            // must not remove the new record.
             Task delayed = former.SweepAsync(default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(850));
+            await site.PassAsync(TimeSpan.FromMilliseconds(820));
+            await current.SweepAsync(default);
+            await site.PassAsync(s_moment);
             await current.SweepAsync(default);
             Assert.Equal(2, await IncrementAsync(near, "k"));
 
