@@ -252,7 +252,11 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_lease_that_ended_cannot_be_renewed()
     {
-        Answer granted = await AcquireAsync("""{"ttlMs":500}""");
+        // The service does not return a lease that has nearly expired, so on a busy machine an acquire with a short TTL can fail.
+        Answer granted = null!;
+        await Eventually.TrueAsync("the lock is granted", async () =>
+            (granted = await AcquireAsync("""{"ttlMs":500}""")).Status == HttpStatusCode.OK
+        );
         await Eventually.TrueAsync("the lease has ended", async () => !(bool)(await fixture.Caller.GetAsync(_lock)).Json["held"]!);
 
         (await RenewAsync(granted.Text("leaseId"))).ExpectProblem(410, "lease-lost");
