@@ -140,17 +140,20 @@ internal sealed partial class ForceRelease(
         }
     }
 
+    private static string Describe(Victim victim)
+    {
+        Holder holder = victim.Holder;
+        string owner = $"'{Printable(holder.Owner)}'{(victim.Lease?.Principal is { } principal ? $" of {principal}" : "")}";
+
+        // A delay's token was never given to a client, so it would only mislead.
+        return holder.IsDelay
+            ? $"the {(holder.MinHoldMs > 0 ? "minimum hold" : "lock delay")} after {owner}"
+            : string.Create(CultureInfo.InvariantCulture, $"{owner} ({holder.Mode.ToString().ToLowerInvariant()}, token {holder.Token})");
+    }
+
     private static string Describe(Victim[] victims)
     {
-        IEnumerable<string> named = victims
-            .Take(MaxNamed)
-            .Select(victim =>
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{(victim.Holder.IsDelay ? "lock delay after " : "")}'{Printable(victim.Holder.Owner)}'{(victim.Lease?.Principal is { } principal ? $" of {principal}" : "")} ({victim.Holder.Mode.ToString().ToLowerInvariant()}, token {victim.Holder.Token})"
-                )
-            );
-        string all = string.Join(", ", named);
+        string all = string.Join(", ", victims.Take(MaxNamed).Select(Describe));
         return victims.Length <= MaxNamed
             ? all
             : string.Create(CultureInfo.InvariantCulture, $"{all} and {victims.Length - MaxNamed} more");
