@@ -11,7 +11,8 @@ namespace LockService.Recipes.Counters;
 /// that time on the shared clock.
 /// </summary>
 /// <remarks>
-/// An expiry writes nothing. Reads, lists and decisions treat an expired counter like a deleted one, until a sweep deletes its znode.
+/// No timer runs for a TTL. Reads, lists and decisions treat an expired counter like a deleted one. The first read or change of it stores
+/// the expiry, and otherwise a sweep deletes its znode.
 /// </remarks>
 internal static class CounterKind
 {

@@ -149,8 +149,19 @@ internal sealed class CounterRecipe
     /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
     public async Task<CounterState?> GetAsync(string name, CancellationToken cancellationToken)
     {
-        DocumentNode<StoredCounter?> counter = await _documents.GetAsync(name, cancellationToken);
-        return counter.Content is null || counter.Content.IsExpired(_sharedClock.Now) ? null : StateOf(name, counter);
+        while (true)
+        {
+            DocumentNode<StoredCounter?> counter = await _documents.GetAsync(name, cancellationToken);
+            if (counter.Content?.IsExpired(_sharedClock.Now) != true)
+            {
+                return counter.Content is null ? null : StateOf(name, counter);
+            }
+
+            if (await ConfirmExpiryAsync(name, cancellationToken))
+            {
+                return null;
+            }
+        }
     }
 
     /// <summary>
@@ -212,6 +223,30 @@ internal sealed class CounterRecipe
 
     /// <summary>Removes the znodes of all deleted and expired counters at once. The quotas call this when names are short.</summary>
     internal Task ReclaimAsync(CancellationToken cancellationToken) => _documents.ReclaimAsync(cancellationToken);
+
+    /// <summary>
+    /// Submits a change that does nothing, so that the document's writer stores the expiry with a version check. Otherwise a read could
+    /// report a counter as absent that was given a new TTL while the read's reply was delayed.
+    /// </summary>
+    /// <returns>False if the counter exists after all.</returns>
+    private async Task<bool> ConfirmExpiryAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _documents.ChangeAsync(
+                name,
+                static counter => new(false, counter.Content, new CounterOutcome(counter.Content?.Value, null)),
+                endsWrite: false,
+                static result => result.Outcome.Value is null,
+                key: null,
+                cancellationToken
+            );
+        }
+        catch (OutcomeUnknownException e)
+        {
+            throw new StoreUnavailableException("The counter's expiry could not be confirmed in time.", e);
+        }
+    }
 
     /// <summary>Validates a TTL, and waits until this instance can start one. A counter without a TTL never depends on the clock.</summary>
     private Task PrepareTtlAsync(TimeSpan? ttl, CancellationToken cancellationToken)

@@ -228,8 +228,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <summary>Whether the changes create, rewrite or delete the document's znode, so that their write checks the state.</summary>
+    /// <remarks>
+    /// An expiry is written even if every change is rejected. The document may have been replaced between the read and its expiry, and a
+    /// delayed write from before the expiry could still bring it back. The version check rules out both.
+    /// </remarks>
     private bool WritesZnode(Proposal proposal) =>
-        proposal.IsEffective && (proposal.Before.Version is not null || kind.Policy.HasNode(proposal.After));
+        (proposal.IsEffective || proposal.HasExpired) && (proposal.Before.Version is not null || kind.Policy.HasNode(proposal.After));
 
     /// <returns>Null if there is nothing to change.</returns>
     private AtomicWrite? BuildWrite(Proposal proposal)
@@ -429,6 +433,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
         /// <summary>False if every change was rejected.</summary>
         internal bool IsEffective => Changes.Exists(static change => change.IsEffective);
+
+        /// <summary>Whether the content has gone without a change, in <see cref="IDocumentPolicy{T}.Refresh"/>.</summary>
+        internal bool HasExpired => Before.Content is not null && After is null && !IsEffective;
     }
 
     /// <summary>A write that ZooKeeper has rejected.</summary>

@@ -4,6 +4,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Counters;
@@ -130,6 +131,40 @@ public sealed class CounterExpiryTests
             Assert.Null(await connected.GetAsync("c", default));
 
             Assert.Equal(1, (await cutOff.IncrementAsync("c", new IncrementOptions(), default)).Value);
+        });
+
+    [Fact]
+    public Task Read_whose_reply_is_delayed_past_the_old_expiry_finds_a_counter_that_got_a_new_TTL() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (CounterRecipe writer, CounterRecipe reader) = (site.Start().Counters, site.Start(network: network).Counters);
+            await writer.IncrementAsync("c", s_expiring, default);
+            await site.PassAsync(s_ttl - s_margin);
+
+            network.Stall(2 * s_margin, ProxyDirections.ToClient);
+            Task<CounterState?> read = reader.GetAsync("c", default);
+            await site.PassAsync(s_margin / 2);
+            await writer.SetAsync("c", 7, StateCondition.None, null, default, 10 * s_ttl);
+
+            Assert.Equal(7, (await read)?.Value);
+        });
+
+    [Fact]
+    public Task Delayed_conditional_write_does_not_revive_a_counter_that_was_reported_absent() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (CounterRecipe reader, CounterRecipe writer) = (site.Start().Counters, site.Start(network: network).Counters);
+            CounterState created = (await writer.SetAsync("c", 1, StateCondition.None, null, default, s_ttl))!;
+            await site.PassAsync(s_ttl - s_margin);
+
+            network.Stall(3 * s_margin, ProxyDirections.ToServer);
+            Task<CounterState?> write = writer.SetAsync("c", 7, new StateCondition(Versions: [created.Version]), null, default);
+            await site.PassAsync(2 * s_margin);
+
+            Assert.Null(await reader.GetAsync("c", default));
+            Assert.Null(await write);
         });
 
     [Fact]
