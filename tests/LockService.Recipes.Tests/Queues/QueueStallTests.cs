@@ -36,6 +36,20 @@ public sealed class QueueStallTests
             Assert.Equal(0, StalledMinutes(instance, ""));
         });
 
+    [Fact]
+    public Task Time_in_which_this_instance_did_not_count_is_no_stall() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await EnqueueAsync(instance, "q", 1);
+            await instance.Get<QueueStatistics>().CountAsync(default);
+            await site.PassAsync(TimeSpan.FromMinutes(10));
+
+            await instance.Get<QueueStatistics>().CountAsync(default);
+
+            Assert.Equal(0, StalledMinutes(instance, ""));
+        });
+
     private static double StalledMinutes(Coordination instance, string label) =>
         instance.Get<QueueStatistics>().Last.Single(found => found.Label == label).Stalled.TotalMinutes;
 

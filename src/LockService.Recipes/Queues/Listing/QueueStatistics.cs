@@ -23,6 +23,12 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
 
     internal async Task CountAsync(CancellationToken cancellationToken)
     {
+        if (!Last.Any())
+        {
+            // Another instance has been counting, so consumers may have worked without this instance noticing.
+            _stalls = [];
+        }
+
         var labels = new NameLabels(options, "queues");
         Dictionary<string, Finding> findings = labels
             .All.Prepend("")
