@@ -1,6 +1,5 @@
 using System.Net;
 using LockService.Testing;
-using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
@@ -179,18 +178,15 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         await using ZooKeeperServer older = await ZooKeeperServer.StartNewAsync();
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
         using var proxy = new ZooKeeperProxy(followers[0].Port);
-        var log = new FakeLogger<ZooKeeperClient>();
-        await using var client = new ZooKeeperClient(Options(proxy.ConnectString), log);
+        await using var client = new ZooKeeperClient(Options(proxy.ConnectString));
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
 
         // This new server's last zxid is lower than the zxid that the session has seen.
         proxy.Retarget(older.Port);
         await proxy.CutAsync(client);
-        await Eventually.TrueAsync("the rejection is logged", () =>
-            log
-                .Collector.GetSnapshot()
-                .Any(line => line.Message.Contains("older than what this session has seen", StringComparison.Ordinal))
+        await Eventually.TrueAsync("the status reports the rejection", () =>
+            client.Status.Failure?.Contains("older than what this session has seen", StringComparison.Ordinal) == true
         );
         proxy.Retarget(followers[1].Port);
 

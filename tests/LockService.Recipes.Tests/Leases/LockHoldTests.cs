@@ -273,7 +273,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.Equal(1, (await instance.Direct.ExistsAsync($"/lockservice/locks/report/{name}"))!.Value.Version);
         KeyedRequest repeated = TestKeys.Request("k");
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = repeated }, default));
-        Assert.Equal(keyed, repeated.Replayed);
+        Assert.False(repeated.Replayed, "A renewal has left an idempotency record.");
     }
 
     /// <summary>

@@ -4,6 +4,7 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Sessions;
+using LockService.Store.Sessions;
 using LockService.Testing;
 using Xunit;
 
@@ -15,10 +16,8 @@ public sealed class OutageTests
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly AcquireOptions s_lease = new() { Owner = "holder", Ttl = 5 * s_second };
 
-    [Theory]
-    [InlineData(40, 28)]
-    [InlineData(15, 40)]
-    public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever(int tenthsApart, int maxSeconds) =>
+    [Fact]
+    public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever() =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -26,9 +25,9 @@ public sealed class OutageTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
             TimeSpan granted = site.Now;
 
-            for (int i = 0; i < 600 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; i < 300 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
             {
-                if (i % tenthsApart == 0)
+                if (i % 40 == 0)
                 {
                     network.Refuse(0.3 * s_second);
                     network.Cut();
@@ -37,7 +36,32 @@ public sealed class OutageTests
                 await site.PassAsync(0.1 * s_second);
             }
 
-            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), maxSeconds);
+            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), 28);
+        });
+
+    /// <summary>The ZooKeeper client limits its rate of reconnects, so the instance is ready for only about a third of the time.</summary>
+    [Fact]
+    public Task Outages_in_quick_succession_add_their_length_and_at_most_5s_to_a_lease() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 10 * s_second }, default));
+            TimeSpan ready = TimeSpan.Zero;
+
+            for (int i = 0; ready < 20 * s_second && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            {
+                if (i % 15 == 0)
+                {
+                    network.Refuse(0.3 * s_second);
+                    network.Cut();
+                }
+
+                await site.PassAsync(0.1 * s_second);
+                ready += instance.Get<SessionManager>().IsReady ? 0.1 * s_second : TimeSpan.Zero;
+            }
+
+            Assert.InRange(ready.TotalSeconds, 10, 18);
         });
 
     [Fact]
