@@ -105,7 +105,10 @@ class Lease {
   }
 }
 
-/** Waits about `waitMs` (at most 600,000) for the lock, and holds it while `job` runs. */
+/**
+ * Waits about `waitMs` (at most 600,000) for the lock, and holds it while `job` runs.
+ * If the lock stays held, this throws the rejection, or a timeout if the wait needed several attempts.
+ */
 async function withLock(name, job, waitMs = 60_000) {
   const path = `/v1/locks/${encodeURIComponent(name)}`;
   const body = { owner: hostname(), ttlMs: TTL_MS, waitMs };

@@ -105,7 +105,10 @@ class Lease:
 
 @contextmanager
 def lock(name, wait=60):
-    """Waits about `wait` seconds (at most 600) for the lock, and holds it during the block."""
+    """Waits about `wait` seconds (at most 600) for the lock, and holds it during the block.
+
+    If the lock stays held, this raises Rejected, or TimeoutError if the wait needed several attempts.
+    """
     path = f"/v1/locks/{quote(name, safe='')}"
     body = {"owner": socket.gethostname(), "ttlMs": TTL * 1000, "waitMs": round(wait * 1000)}
     grant, sent = post(f"{path}/acquire", body, time.monotonic() + wait + ATTEMPT_TIMEOUT)
