@@ -4,7 +4,6 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Sessions;
-using LockService.Store.Sessions;
 using LockService.Testing;
 using Xunit;
 
