@@ -20,7 +20,13 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
     /// <param name="root">The root znode, which no other deployment may use.</param>
     internal async Task StartAsync(string assembly, string root)
     {
-        string[] settings = [$"--LockService:Root={root}", $"--LockService:ZooKeeperMegabytes={ZooKeeperHeapGiB * 1024}"];
+        string[] settings =
+        [
+            $"--LockService:Root={root}",
+            $"--LockService:ZooKeeperMegabytes={ZooKeeperHeapGiB * 1024}",
+            // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
+            "--LockService:ZooKeeperFollowReconfiguration=false",
+        ];
         foreach (DelayProxy link in Links)
         {
             _instances.Add(await ServiceProcess.StartAsync(assembly, $"127.0.0.1:{link.Port}", settings));
