@@ -30,13 +30,9 @@ internal static class LeasedJob
         try
         {
             Task<THandle?> acquiring = acquire(signals.Stop);
-            if (!await CompletesWithinAsync(acquiring, s_reportAfter))
+            if (context.Get(CommonOptions.Wait).Time != TimeSpan.Zero)
             {
-                string heldBy = await Holders.DescribeAsync(holders);
-                if (heldBy.Length > 0 && !await CompletesWithinAsync(acquiring, s_grantLatency))
-                {
-                    ErrorOutput.Write($"waiting for {name}{heldBy}.");
-                }
+                await ReportWaitAsync(name, acquiring, holders);
             }
 
             await using THandle? held = await acquiring;
@@ -70,6 +66,22 @@ internal static class LeasedJob
         }
 
         return exitCode;
+    }
+
+    /// <summary>Names the holders if the wait takes long. Returns at once when the wait ends, so that it never delays the command.</summary>
+    private static async Task ReportWaitAsync(string name, Task acquiring, Func<CancellationToken, Task<IEnumerable<string>>> holders)
+    {
+        if (await CompletesWithinAsync(acquiring, s_reportAfter))
+        {
+            return;
+        }
+
+        Task<string> describing = Holders.DescribeAsync(holders);
+        await Task.WhenAny(acquiring, describing);
+        if (!await CompletesWithinAsync(acquiring, s_grantLatency) && await describing is { Length: > 0 } heldBy)
+        {
+            ErrorOutput.Write($"waiting for {name}{heldBy}.");
+        }
     }
 
     private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan time) =>

@@ -70,7 +70,7 @@ internal static unsafe class Guardian
         JobDeadline deadline = default;
         while (deadline == default)
         {
-            deadline = ReadDeadline(deadline, Timeout.Infinite);
+            deadline = ReadLatestDeadline(deadline, Timeout.Infinite);
         }
 
         if (deadline.TerminateAt <= JobDeadline.Now)
@@ -156,8 +156,10 @@ internal static unsafe class Guardian
             _ = FindDescendants();
         }
 
+        int pollMs = 0;
         while (true)
         {
+            deadline = ReadLatestDeadline(deadline, pollMs);
             long now = JobDeadline.Now;
             if (now >= deadline.KillAt)
             {
@@ -173,30 +175,33 @@ internal static unsafe class Guardian
 
             long next = s_isOverdue ? deadline.KillAt : deadline.TerminateAt;
             long pollTime = next > now ? Math.Min(next - now, s_maxPollNanoseconds) : s_maxPollNanoseconds / 20;
-            deadline = ReadDeadline(deadline, (int)(pollTime / 1_000_000) + 1);
+            pollMs = (int)(pollTime / 1_000_000) + 1;
         }
     }
 
-    /// <summary>Waits for the next deadline from <c>lockctl</c>, and returns the known one if none arrives in time.</summary>
-    private static JobDeadline ReadDeadline(JobDeadline known, int milliseconds)
+    /// <summary>
+    /// Waits for a deadline from <c>lockctl</c>, and returns the known one if none arrives in time. Deadlines pile up in the pipe while this
+    /// process starts or stalls. An old one may have passed although the lease was renewed since, so only the latest counts.
+    /// </summary>
+    private static JobDeadline ReadLatestDeadline(JobDeadline known, int milliseconds)
     {
         var entry = new Posix.PollEntry { Descriptor = s_isOrphaned ? -1 : DeadlineDescriptor, Wanted = Posix.PollReadable };
-        if (Posix.Poll(&entry, 1, milliseconds) <= 0)
+        for (int timeout = milliseconds; Posix.Poll(&entry, 1, timeout) > 0; timeout = 0)
         {
-            return known;
-        }
+            JobDeadline deadline;
+            nint length = Posix.Read(DeadlineDescriptor, &deadline, sizeof(JobDeadline));
+            if (length == 0)
+            {
+                s_isOrphaned = true;
+                return known.Abandoned(killAfter: TimeSpan.FromSeconds(5));
+            }
 
-        JobDeadline deadline;
-        nint length = Posix.Read(DeadlineDescriptor, &deadline, sizeof(JobDeadline));
-        if (length == sizeof(JobDeadline))
-        {
-            return deadline;
-        }
+            if (length != sizeof(JobDeadline))
+            {
+                break;
+            }
 
-        if (length == 0)
-        {
-            s_isOrphaned = true;
-            return known.Abandoned(killAfter: TimeSpan.FromSeconds(5));
+            known = deadline;
         }
 
         return known;

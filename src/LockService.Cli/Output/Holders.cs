@@ -10,8 +10,8 @@ internal static class Holders
     /// <summary>The service lists at most this many holders of a resource.</summary>
     private const int MaxListed = 100;
 
-    /// <summary>The holders are only informational, so reading them must not delay the command for long.</summary>
-    private static readonly TimeSpan s_time = TimeSpan.FromSeconds(2);
+    /// <summary>The holders are only informational, so reading them is given up long before the command itself would be.</summary>
+    private static readonly TimeSpan s_time = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the holders' names.</summary>
     /// <returns>A suffix such as <c>: held by a, b</c>; empty if there are no holders or they cannot be read.</returns>

@@ -45,19 +45,35 @@ public sealed class CommandLineTests(ServiceFixture service)
         Assert.Contains("billing-7", output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("0", false)]
-    [InlineData("2s", true)]
-    public async Task Run_names_the_holder_if_the_lock_is_held(string wait, bool reportsWaiting)
+    [Fact]
+    public async Task Run_names_the_holder_if_the_lock_is_held()
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
-        await using LockHandle? held = await client.Locks.TryAcquireAsync("wanted");
+        await using LockHandle held = await client.Locks.AcquireAsync("wanted");
 
-        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "wanted", "--wait", wait, "--", "true");
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "wanted", "--wait", "0", "--", "true");
 
-        Assert.Equal(75, exitCode);
-        Assert.EndsWith("lockctl: could not acquire wanted: held by billing-7.", errors, StringComparison.Ordinal);
-        Assert.Equal(reportsWaiting, errors.Contains("waiting for wanted: held by billing-7.", StringComparison.Ordinal));
+        Assert.Equal((75, "lockctl: could not acquire wanted: held by billing-7."), (exitCode, errors));
+    }
+
+    [Fact]
+    public async Task Run_names_the_holder_while_it_waits()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        LockHandle held = await client.Locks.AcquireAsync("contended");
+        string errors = Path.GetTempFileName();
+
+        await using Lockctl waiter = Lockctl.StartCommand(
+            service.Address,
+            ["sh", "-c", "exec \"$0\" run contended --wait forever -- true 2> \"$1\"", Lockctl.Path, errors]
+        );
+        await Eventually.TrueAsync("lockctl names the holder", () =>
+            File.ReadAllText(errors).Contains("waiting for contended: held by billing-7.", StringComparison.Ordinal)
+        );
+        await held.DisposeAsync();
+
+        Assert.Equal(0, await waiter.EndAsync());
+        File.Delete(errors);
     }
 
     [Fact]
@@ -364,14 +380,10 @@ public sealed class CommandLineTests(ServiceFixture service)
 
     private async Task<int> ExitCodeAsync(params string[] command) => (await Lockctl.RunAsync(service.Address, command)).ExitCode;
 
-    /// <summary>Runs a read command, and repeats it if its 2 s timeout expires on a busy machine.</summary>
     private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
     {
-        (int ExitCode, string Output, string Errors) reported = (0, "", "");
-        await Eventually.TrueAsync("the service responds", async () =>
-            !(reported = await Lockctl.RunAsync(service.Address, command)).Errors.Contains("cannot be reached", StringComparison.Ordinal)
-        );
-        return (reported.ExitCode, reported.Output);
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);
+        return (exitCode, output);
     }
 
     /// <summary>Records the credential of a request, and rejects the request.</summary>

@@ -91,7 +91,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IDisposable
     [Fact]
     public async Task When_the_runner_is_killed_the_next_one_runs_the_command_after_its_lease()
     {
-        await using Lockctl killed = Start("1d", "sleep 100", "--ttl", "3s");
+        await using Lockctl killed = Start("1d", "sleep 100", "--ttl", "10s");
         await Eventually.TrueAsync("it runs", () => RunCount == 1);
         await using Lockctl next = Start("1d", "true");
         await killed.SignalAsync("KILL");

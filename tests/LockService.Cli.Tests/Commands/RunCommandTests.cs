@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
 using LockService.Client;
 using LockService.Testing;
 using Xunit;
@@ -120,7 +122,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
         await using Lockctl command = Lockctl.Start(
             service.Address,
             [ProcessGroupOnly],
-            ["run", _directory.Name, "--ttl", "6s", "--", "bash", "-c", script, Beats]
+            ["run", _directory.Name, "--ttl", "10s", "--", "bash", "-c", script, Beats]
         );
         await Eventually.TrueAsync("the job's child runs", () => File.Exists(Beats));
         string child = (await File.ReadAllTextAsync(Beats)).Trim();
@@ -131,6 +133,19 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
         await using LockServiceClient client = service.NewClient();
         await using LockHandle next = await client.Locks.AcquireAsync(_directory.Name, new LockOptions { Wait = Timeout.InfiniteTimeSpan });
         Assert.False(File.Exists($"/proc/{child}/cmdline") && (await File.ReadAllTextAsync($"/proc/{child}/cmdline")).Length > 0);
+    }
+
+    [Fact]
+    public async Task Guardian_that_starts_slowly_follows_the_latest_deadline()
+    {
+        // The guardian reads its deadlines from descriptor 3. One write delivers a deadline that has passed, and a renewed one.
+        ProcessStartInfo start = ChildProcess.StartInfo("sh", "-c", "exec \"$0\" guard-job sh -c 'exit 7' 3<&0", Lockctl.Path);
+        start.RedirectStandardInput = true;
+        using Process guardian = Process.Start(start)!;
+        guardian.StandardInput.BaseStream.Write(MemoryMarshal.AsBytes<long>([1, 1, long.MaxValue, long.MaxValue]));
+
+        await Eventually.CompletesAsync("the guardian exits", guardian.WaitForExitAsync());
+        Assert.Equal(7, guardian.ExitCode);
     }
 
     [Fact]
@@ -156,7 +171,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
             "--",
             "bash",
             "-c",
-            "(while :; do echo x >> \"$0\"; sleep 0.05; done) > /dev/null 2>&1 & sleep 0.3",
+            "(while :; do echo x >> \"$0\"; sleep 0.05; done) > /dev/null 2>&1 & until [ -s \"$0\" ]; do sleep 0.05; done",
             Beats
         );
 
