@@ -130,7 +130,11 @@ internal sealed class QueueConsumers(
         cancellationToken.ThrowIfCancellationRequested();
         using IDisposable? reservation = wait > TimeSpan.Zero ? Waiters.Reserve() : null;
         using CancellationTokenRegistration draining = request.Draining.Register(queue.Dequeues.Wake);
-        using CancellationTokenRegistration overdue = wait > TimeSpan.Zero ? lifetime.DrainDeadline.Register(request.Drain) : default;
+
+        // The loop hangs while ZooKeeper is unavailable, and must not hold up a drain. A request that arrives during a shutdown is left to
+        // the loop all the same, because a message may be ready for it.
+        bool mayAbandon = wait > TimeSpan.Zero && !lifetime.Stopping.IsCancellationRequested;
+        using CancellationTokenRegistration overdue = mayAbandon ? lifetime.DrainDeadline.Register(request.Drain) : default;
         queue.Dequeues.Add(request);
         return await request.WaitAsync(cancellationToken);
     }

@@ -193,17 +193,20 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         });
 
     [Fact]
-    public async Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
+    public Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
 
-        instance.Drain();
+            instance.Drain();
 
-        await Assert.ThrowsAsync<DrainingException>(() => waiting);
-        await instance.Queues.EnqueueAsync("q", Bodies(1), s_never);
-        Assert.Single(await instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
-    }
+            await Assert.ThrowsAsync<DrainingException>(() => waiting);
+            await site.PassAsync(TimeSpan.FromSeconds(3));
+            await instance.Queues.EnqueueAsync("q", Bodies(1), s_never);
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+            await Assert.ThrowsAsync<DrainingException>(() => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+        });
 
     [Fact]
     public Task Sweep_expires_the_message_leases_of_a_dead_instance() =>
