@@ -128,13 +128,13 @@ func TestRenewalsFailOverWhenInstanceHangs(t *testing.T) {
 	proxied := connect(proxy.URL, service.URL)
 	defer proxied.Close()
 	start := time.Now()
-	lease := must(proxied.Lock("hanging").Acquire(ctx, &lockservice.LockOptions{TTL: 12 * time.Second}))(t)
+	lease := must(proxied.Lock("hanging").Acquire(ctx, &lockservice.LockOptions{TTL: shortTTL}))(t)
 	proxy.set(0, time.Hour)
 	eventually(t, "the first TTL has elapsed", func() bool {
 		if err := lease.Check(); err != nil {
 			t.Fatal(err)
 		}
-		return time.Since(start) > 12*time.Second
+		return time.Since(start) > shortTTL
 	})
 }
 

@@ -53,7 +53,7 @@ func TestAcquireWaitsUntilLockIsReleased(t *testing.T) {
 
 func TestLeaseIsRenewedInBackground(t *testing.T) {
 	t.Parallel()
-	lease := must(client.Lock("renewed").Acquire(ctx, &lockservice.LockOptions{TTL: 6 * time.Second}))(t)
+	lease := must(client.Lock("renewed").Acquire(ctx, &lockservice.LockOptions{TTL: shortTTL}))(t)
 	defer lease.Release()
 	least := lease.Remaining()
 	eventually(t, "the remaining time increases", func() bool {

@@ -96,10 +96,10 @@ func TestMessageLeaseIsExtendedWhileHandlerRuns(t *testing.T) {
 		select {
 		case <-ctx.Done():
 			t.Error("The message is lost.")
-		case <-time.After(11 * time.Second):
+		case <-time.After(shortTTL + time.Second):
 		}
 		return nil
-	}, &lockservice.ConsumeOptions{Lease: 10 * time.Second})
+	}, &lockservice.ConsumeOptions{Lease: shortTTL})
 	if state := must(queue.Get(ctx))(t); err != nil || state.Leased+state.Ready != 0 {
 		t.Errorf("%+v: %v", state, err)
 	}

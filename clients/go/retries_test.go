@@ -56,9 +56,8 @@ func TestStatus429IsRetriedOnlyWithRetryTooManyRequests(t *testing.T) {
 
 func TestGatewayTimeoutMakesOutcomeUnknown(t *testing.T) {
 	t.Parallel()
-	url, _ := scripted(t, "9", http.StatusGatewayTimeout, http.StatusServiceUnavailable)
-	client := must(lockservice.New(&lockservice.Options{URLs: []string{url}, RetryTimeout: time.Second}))(t)
-	if _, err := client.Counter("unknown").Increment(ctx, 1, nil); !errors.Is(err, lockservice.ErrOutcomeUnknown) {
+	url, _ := scripted(t, "3600", http.StatusGatewayTimeout, http.StatusServiceUnavailable)
+	if _, err := connect(url).Counter("unknown").Increment(ctx, 1, nil); !errors.Is(err, lockservice.ErrOutcomeUnknown) {
 		t.Error(err)
 	}
 }

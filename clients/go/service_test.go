@@ -22,6 +22,9 @@ import (
 // timeout is generous, because other tests may be competing for the CPU.
 const timeout = 90 * time.Second
 
+// shortTTL is for tests that wait for a renewal. The renewal is due after 5 s and the lease is lost after 12 s, so a stall may last 7 s.
+const shortTTL = 15 * time.Second
+
 // childMode is the environment variable that makes the test binary act as the child process of a test.
 const childMode = "LOCKSERVICE_TEST_CHILD"
 

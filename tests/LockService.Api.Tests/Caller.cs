@@ -72,7 +72,7 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
 
     internal string Text(string member) => (string)Json[member]!;
 
-    internal long Number(string member) => (long)Json[member]!;
+    internal long Number(string member) => (long?)Json[member] ?? throw new InvalidOperationException($"No {member} in {this}");
 
     public override string ToString() => $"{(int)Status} {Body}";
 

@@ -37,7 +37,7 @@ internal static class Cluster
 {
     /// <summary>Starts instances as processes, which tests can kill and signal.</summary>
     internal static Task<Cluster<ServiceProcess>> StartAsync(TestServer zooKeeper, int instances, params string[] settings) =>
-        StartAsync(zooKeeper, instances, () => ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper.ConnectString, settings));
+        StartAsync(zooKeeper, instances, () => ServiceProcess.StartPatientAsync(zooKeeper.ConnectString, settings));
 
     /// <summary>Starts instances in the test process.</summary>
     internal static Task<Cluster<InProcessService>> StartInProcessAsync(TestServer zooKeeper, int instances, params string[] settings) =>

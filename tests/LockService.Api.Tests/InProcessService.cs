@@ -66,7 +66,7 @@ internal sealed class InProcessService : TestService
     /// <param name="settings">Settings without their section, such as <c>MaxWaiters=5</c>.</param>
     internal static async Task<InProcessService> StartAsync(params string[] settings)
     {
-        string[] arguments = ["--LockService:StoreDeadlineMs=20000", .. settings.Select(setting => $"--LockService:{setting}")];
+        string[] arguments = [.. settings.Select(setting => $"--LockService:{setting}")];
         InProcessService service = await StartOnAsync("", arguments);
         await service.ReadyAsync();
         return service;

@@ -24,11 +24,7 @@ public class ServiceFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Cluster = await Tests.Cluster.StartInProcessAsync(
-            await TestServer.StartInMemoryAsync(),
-            Instances,
-            ["--LockService:StoreDeadlineMs=20000", .. Settings]
-        );
+        Cluster = await Tests.Cluster.StartInProcessAsync(await TestServer.StartInMemoryAsync(), Instances, Settings);
         Caller = NewCaller();
         Tree = await Tree.OpenAsync(Cluster.ZooKeeper.ConnectString);
     }

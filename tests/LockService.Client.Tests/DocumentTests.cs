@@ -146,12 +146,17 @@ public sealed class DocumentTests(ServiceFixture service) : IClassFixture<Servic
     public async Task Exhausted_rate_limit_reports_the_retry_delay()
     {
         await using LockServiceClient client = service.NewClient();
-        for (int i = 0; i < 10; i++)
+        long start = TimeProvider.System.GetTimestamp();
+        int sent = 0;
+        string? error;
+        while ((error = await SendSmsAsync(CancellationToken.None)) is null && sent < 100)
         {
-            Assert.Null(await SendSmsAsync(CancellationToken.None));
+            sent++;
         }
 
-        Assert.StartsWith("retry in ", await SendSmsAsync(CancellationToken.None), StringComparison.Ordinal);
+        // One token returns every six seconds.
+        Assert.InRange(sent, 10, 10 + (int)Math.Round(TimeProvider.System.GetElapsedTime(start).TotalSeconds / 6));
+        Assert.StartsWith("retry in ", error, StringComparison.Ordinal);
 
         async Task<string?> SendSmsAsync(CancellationToken cancellationToken)
         {

@@ -36,14 +36,14 @@ internal sealed class FakeService : HttpMessageHandler
         throw new InvalidOperationException();
     }
 
-    /// <summary>Creates a client with the shortest retry timeout, 1 s.</summary>
-    internal LockServiceClient NewClient(string url = "http://service", ILogger<LockServiceClient>? logger = null) =>
+    /// <summary>Creates a client. Only a test about the retry timeout should shorten it, because it also limits each attempt.</summary>
+    internal LockServiceClient NewClient(string url = "http://service", ILogger<LockServiceClient>? logger = null, int retrySeconds = 30) =>
         new(
             new LockServiceOptions
             {
                 Url = new Uri(url),
                 Handler = this,
-                RetryTimeout = TimeSpan.FromSeconds(1),
+                RetryTimeout = TimeSpan.FromSeconds(retrySeconds),
             },
             logger
         );

@@ -8,7 +8,8 @@ namespace LockService.Client.Tests;
 /// <summary>Locks against a real service, over a network that fails.</summary>
 public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFixture>
 {
-    private static readonly LockOptions s_short = new() { Ttl = TimeSpan.FromSeconds(2) };
+    /// <summary>An acquire that is too slow for this TTL is retried, and may have to wait for its own earlier lease.</summary>
+    private static readonly LockOptions s_short = new() { Ttl = TimeSpan.FromSeconds(2), Wait = TimeSpan.FromMinutes(1) };
 
     [Fact]
     public async Task Lock_is_exclusive_until_its_handle_is_disposed()
@@ -134,13 +135,15 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
     public async Task Leases_of_one_client_are_renewed_in_batches()
     {
         using var renewals = new SeenRenewals();
-        await using LockServiceClient client = service.NewClient(renewals);
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = service.Address, Handler = renewals });
+        var ttl = TimeSpan.FromHours(1);
         var held = new List<LockHandle>();
         for (int i = 0; i < 20; i++)
         {
-            held.Add((await client.Locks.TryAcquireAsync($"many:{i}", new LockOptions { Ttl = TimeSpan.FromSeconds(15) }))!);
+            held.Add(await client.Locks.AcquireAsync($"many:{i}", new LockOptions { Ttl = ttl }));
         }
 
+        client.Clock.Advance(ttl / 2);
         await Eventually.TrueAsync("all are renewed", () =>
             held.TrueForAll(handle => renewals.Bodies.Any(body => body.Contains(handle.LeaseId, StringComparison.Ordinal)))
         );
@@ -154,7 +157,7 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
     {
         await using LockServiceClient client = service.NewClient();
         await using var other = new LockServiceClient(new LockServiceOptions { Url = service.DirectAddress });
-        await using LockHandle held = (await client.Locks.TryAcquireAsync("cut", s_short))!;
+        await using LockHandle held = await client.Locks.AcquireAsync("cut", s_short);
         bool wasLost = false;
         Task<LockHandle?> next = other.Locks.TryAcquireAsync("cut", new LockOptions { Wait = Timeout.InfiniteTimeSpan });
         Task taken = next.ContinueWith(_ => wasLost = held.Lost.IsCancellationRequested, TaskScheduler.Default);
@@ -227,7 +230,7 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
     public async Task Force_released_lock_is_lost()
     {
         await using LockServiceClient client = service.NewClient();
-        await using LockHandle held = (await client.Locks.TryAcquireAsync("broken", s_short))!;
+        await using LockHandle held = await client.Locks.AcquireAsync("broken");
 
         await client.Locks.ForceReleaseAsync("broken", "a test");
 

@@ -5,6 +5,7 @@ using LockService.Contracts.Counters;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.RateLimits;
+using LockService.Contracts.Queues;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;
@@ -110,28 +111,31 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
     [Fact]
     public async Task Message_lease_is_extended_while_the_handler_runs()
     {
+        await _client.Queues.SetAsync("long", new SetQueueRequest { MaxDeliveries = 1_000, BackoffMs = 0 });
         await _client.Queues.EnqueueAsync("long", new JsonText("1"u8.ToArray()));
         int deliveries = 0;
+        var undisturbed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var stop = new CancellationTokenSource();
         var options = new ConsumerOptions { Concurrency = 2, Lease = TimeSpan.FromSeconds(1) };
 
+        // A stall of the machine can lose so short a lease, and the next delivery then takes over. Without extensions, all would be lost.
         Task work = _client.Queues.ConsumeAsync(
             "long",
             async (_, lost) =>
             {
-                Interlocked.Increment(ref deliveries);
+                int delivery = Interlocked.Increment(ref deliveries);
                 await Task.Delay(options.Lease * 2.5, TimeProvider.System, lost);
+                Assert.Equal(delivery, Volatile.Read(ref deliveries));
+                undisturbed.TrySetResult();
             },
             options,
             stop.Token
         );
-        await Eventually.TrueAsync("it is done", async () =>
-            deliveries > 0 && await _client.Queues.GetAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 }
-        );
+
+        await Eventually.CompletesAsync("a handler outlasts its first lease without a redelivery", undisturbed.Task);
+        await Eventually.TrueAsync("it is done", async () => await _client.Queues.GetAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 });
         await stop.CancelAsync();
         await work;
-
-        Assert.Equal(1, deliveries);
     }
 
     [Fact]

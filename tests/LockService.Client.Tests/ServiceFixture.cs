@@ -34,7 +34,7 @@ public sealed class ServiceFixture(WarmHost host) : IDisposable
 }
 
 /// <summary>A service that has already granted a lock, so that JIT compilation does not use up the short lease of the first test.</summary>
-public sealed class WarmHost : LockServiceTestHost, IAsyncLifetime
+public sealed class WarmHost() : LockServiceTestHost(ConfiguredHost.WithDefaults([])), IAsyncLifetime
 {
     public async ValueTask InitializeAsync()
     {

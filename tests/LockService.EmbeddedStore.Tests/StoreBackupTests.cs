@@ -3,6 +3,7 @@ using LockService.EmbeddedStore.Tree;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.EmbeddedStore.Tests;
@@ -66,7 +67,7 @@ public sealed class StoreBackupTests : IDisposable
     public async Task Ephemeral_container_and_TTL_znodes_still_expire_after_a_restore()
     {
         EmbeddedServer store = Start(Data);
-        await using ZooKeeperClient client = Open(store.Port!.Value, sessionSeconds: 6);
+        await using ZooKeeperClient client = Open(store.Port!.Value);
         await client.CreateAsync("/container", mode: CreateMode.Container);
         await client.CreateAsync("/container/child");
         await client.CreateAsync("/ttl", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromMilliseconds(1));
@@ -75,27 +76,32 @@ public sealed class StoreBackupTests : IDisposable
         store.Dispose();
 
         StoreBackup.RestoreEmbedded(BackUp(Data).Path, Back);
-        using EmbeddedServer again = Start(Back);
+        var clock = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
+        using EmbeddedServer again = Start(Back, clock);
         await using ZooKeeperClient later = Open(again.Port!.Value);
 
         // The ephemeral znode must remain until its session times out, because the client may still rely on it.
         Assert.NotNull(await later.ExistsAsync("/ephemeral"));
-        await Eventually.TrueAsync("the ephemeral and TTL znodes are deleted", async () =>
-            await later.ExistsAsync("/ephemeral") is null && await later.ExistsAsync("/ttl") is null
-        );
+        await AdvanceUntilDeletedAsync("/ephemeral");
+        await AdvanceUntilDeletedAsync("/ttl");
         Assert.NotNull(await later.ExistsAsync("/container"));
         await later.DeleteAsync("/container/child");
-        await Eventually.TrueAsync("the container is deleted", async () => await later.ExistsAsync("/container") is null);
+        await AdvanceUntilDeletedAsync("/container");
         Assert.NotNull(await later.ExistsAsync("/persistent"));
+
+        // The store would treat a larger step as a pause of its process, which does not count towards session timeouts.
+        Task AdvanceUntilDeletedAsync(string path) => Eventually.TrueAsync($"{path} is deleted", async () =>
+            {
+                clock.Advance(TimeSpan.FromSeconds(1));
+                return await later.ExistsAsync(path) is null;
+            });
     }
 
     [Fact]
     public async Task Backup_omits_ephemeral_znodes_of_in_process_clients()
     {
         EmbeddedServer store = Start(Data);
-        await using var inside = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse("127.0.0.1"), InProcess = store.Connect }
-        );
+        await using var inside = new ZooKeeperClient(PatientOptions.For("127.0.0.1") with { InProcess = store.Connect });
         await inside.CreateAsync("/waiter", mode: CreateMode.Ephemeral);
         await inside.CreateAsync("/holder");
         store.Dispose();
@@ -161,9 +167,7 @@ public sealed class StoreBackupTests : IDisposable
     {
         await using ZooKeeperServer old = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { TickTimeMs = 3000 });
         using var proxy = new ZooKeeperProxy(old.Port);
-        await using var holder = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(60) }
-        );
+        await using var holder = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         await holder.CreateAsync("/released", mode: CreateMode.Ephemeral);
         StoreBackup.RestoreEnsemble(BackUp(old.DataDirectory).Path, Copy);
         await holder.DeleteAsync("/released");
@@ -421,7 +425,7 @@ public sealed class StoreBackupTests : IDisposable
 
     private static string AssertRejected(Action move) => Assert.Throws<InvalidDataException>(move).Message;
 
-    private static EmbeddedServer Start(string directory) =>
+    private static EmbeddedServer Start(string directory, TimeProvider? clock = null) =>
         new(
             new EmbeddedStoreOptions
             {
@@ -429,16 +433,14 @@ public sealed class StoreBackupTests : IDisposable
                 Port = 0,
                 SweepInterval = TimeSpan.FromMilliseconds(100),
             },
-            TimeProvider.System,
+            clock ?? TimeProvider.System,
             NullLogger<EmbeddedServer>.Instance
         );
 
-    private static ZooKeeperClient Open(int port, int sessionSeconds = 60) =>
+    private static ZooKeeperClient Open(int port) =>
         new(
-            new ZooKeeperOptions
+            PatientOptions.For($"127.0.0.1:{port}") with
             {
-                Servers = ConnectString.Parse($"127.0.0.1:{port}"),
-                SessionTimeout = TimeSpan.FromSeconds(sessionSeconds),
                 Credentials = new CredentialOptions { Digest = [s_ann], AllowPasswordsWithoutTls = true },
             }
         );

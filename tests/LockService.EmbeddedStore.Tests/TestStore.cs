@@ -1,4 +1,5 @@
 using LockService.EmbeddedStore.Backup;
+using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -11,14 +12,7 @@ internal static class TestStore
         new(new EmbeddedStoreOptions { Directory = directory }, TimeProvider.System, NullLogger<EmbeddedServer>.Instance);
 
     internal static ZooKeeperClient ConnectInProcess(EmbeddedServer server) =>
-        new(
-            new ZooKeeperOptions
-            {
-                Servers = ConnectString.Parse("127.0.0.1"),
-                InProcess = server.Connect,
-                SessionTimeout = TimeSpan.FromMinutes(2),
-            }
-        );
+        new(PatientOptions.For("127.0.0.1") with { InProcess = server.Connect });
 
     /// <summary>
     /// Copies the database, its log and the control file. A copy of an idle running store is what <c>kill -9</c> would leave.

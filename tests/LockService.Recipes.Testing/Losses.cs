@@ -70,7 +70,7 @@ internal static class Losses
     )
         where TChange : struct, Enum
     {
-        await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(ensemble.ConnectString) });
+        await using var root = new ZooKeeperClient(PatientOptions.For(ensemble.ConnectString));
         (TChange Change, Loss Loss)[] all =
         [
             .. from change in Enum.GetValues<TChange>() from loss in (Loss[])[Loss.Reply, Loss.Request] select (change, loss),

@@ -44,7 +44,8 @@ internal sealed class TestInstance : IAsyncDisposable
             ZooKeeper = ConnectString.Parse(string.Join(',', Enumerable.Repeat(Proxy.ConnectString, 4)) + chroot),
             // The servers' own addresses would let the session bypass the proxy.
             FollowsReconfiguration = false,
-            StoreDeadline = storeDeadline ?? TimeSpan.FromSeconds(20),
+            SessionTimeout = TestTimeouts.Session,
+            StoreDeadline = storeDeadline ?? TestTimeouts.StoreDeadline,
             SequenceZnodeVersions = sequenceZnodeVersions,
         };
         _instance = new Coordination(
@@ -53,7 +54,7 @@ internal sealed class TestInstance : IAsyncDisposable
             logs ?? LockLog.NewFactory(typeof(ForceRelease).FullName),
             runsBackgroundTasks: false
         );
-        Direct = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString + chroot) });
+        Direct = new ZooKeeperClient(PatientOptions.For(server.ConnectString + chroot));
     }
 
     /// <summary>Instances with the same chroot share their state.</summary>
@@ -139,9 +140,6 @@ internal sealed class TestInstance : IAsyncDisposable
 
     /// <summary>Measures ZooKeeper's size limit now, so that a fault that the test injects hits its large write and not the measurement.</summary>
     internal Task MeasureRequestLimitAsync() => Get<RequestLimit>().MeasureAsync(Eventually.DefaultDeadline, CancellationToken.None);
-
-    /// <summary>Starts a graceful shutdown.</summary>
-    internal void Drain() => _instance.Drain();
 
     internal Task<CommitResult> CommitAsync(AtomicWrite write, CancellationToken cancellationToken = default) =>
         Pipelines.CommitAsync(write, Pipelines.NewDeadline(), cancellationToken);

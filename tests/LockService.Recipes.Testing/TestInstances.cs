@@ -17,7 +17,7 @@ internal sealed class TestInstances : IAsyncDisposable
     {
         Servers = servers;
         Chroot = chroot;
-        Observer = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(servers + chroot) });
+        Observer = new ZooKeeperClient(PatientOptions.For(servers + chroot));
     }
 
     internal string Servers { get; }
@@ -42,9 +42,8 @@ internal sealed class TestInstances : IAsyncDisposable
         {
             AddServices = PreviewRegistration.AddPreview,
             ZooKeeper = ConnectString.Parse((servers ?? Servers) + Chroot),
-            SessionTimeout = TimeSpan.FromSeconds(4),
-            // A generous deadline, so that a slow machine does not fail the test.
-            StoreDeadline = TimeSpan.FromSeconds(20),
+            SessionTimeout = TestTimeouts.Session,
+            StoreDeadline = TestTimeouts.StoreDeadline,
         };
         var instance = new Coordination(change?.Invoke(options) ?? options, TimeProvider.System, NullLoggerFactory.Instance);
         _started.Add(instance);

@@ -69,6 +69,31 @@ public sealed class ServiceProcess : TestService
         }
     }
 
+    /// <summary>
+    /// Starts <see cref="BuiltAssembly"/> with <see cref="TestService.PatientStoreDeadlineMs"/> and waits until it responds. It may not be
+    /// ready yet. Tests of outages, failover and the documented defaults use <c>StartAsync</c>, which keeps the service's own deadline.
+    /// </summary>
+    /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
+    /// <param name="settings">Command-line arguments, which may set another deadline.</param>
+    public static Task<ServiceProcess> StartPatientAsync(string zooKeeper, params string[] settings) =>
+        StartPatientAsync(zooKeeper, [], settings);
+
+    /// <summary>Like <see cref="StartPatientAsync(string, string[])"/>, with an environment and an HTTPS address.</summary>
+    /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
+    /// <param name="environment">Variables as <c>NAME=value</c>, optionally followed by a wrapper command.</param>
+    /// <param name="settings">Command-line arguments, which may set another deadline.</param>
+    /// <param name="secure">An additional HTTPS address to listen on.</param>
+    public static Task<ServiceProcess> StartPatientAsync(
+        string zooKeeper,
+        IEnumerable<string> environment,
+        IEnumerable<string> settings,
+        Uri? secure = null
+    )
+    {
+        string[] arguments = [$"--LockService:StoreDeadlineMs={PatientStoreDeadlineMs}", .. settings];
+        return StartAsync(BuiltAssembly, zooKeeper, environment, arguments, secure);
+    }
+
     /// <summary>Removes variables that the service would misread: the tests' own settings, and the hint that it runs in a container.</summary>
     public static void HideTestVariables(ProcessStartInfo start)
     {

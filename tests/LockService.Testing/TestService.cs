@@ -8,6 +8,12 @@ namespace LockService.Testing;
 /// <summary>A running instance of the service as a test sees it: a loopback address and a log.</summary>
 public abstract class TestService : IAsyncDisposable
 {
+    /// <summary>
+    /// The value of <c>LockService:StoreDeadlineMs</c> for tests that are not about the deadline. With the service's default of 2.5 s, a
+    /// stalled machine would fail their requests with 503 or 504.
+    /// </summary>
+    public const string PatientStoreDeadlineMs = "20000";
+
     /// <summary>Every write produces an audit line, so only the most recent ones are kept.</summary>
     private const int MaxAuditLines = 1000;
 

@@ -26,7 +26,7 @@ public class ZooKeeperFixture : IAsyncLifetime
     public async Task<string> NewRootAsync()
     {
         string root = $"/test-{Interlocked.Increment(ref s_roots)}";
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(Server.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(Server.ConnectString));
         await Eventually.CompletesAsync("the test's root is created", client.CreateAsync(root));
         return root;
     }
@@ -39,7 +39,7 @@ public class ZooKeeperFixture : IAsyncLifetime
     public async Task<ZooKeeperOptions> NewOptionsAsync(params ZooKeeperProxy[] via)
     {
         string servers = via.Length == 0 ? Server.ConnectString : string.Join(',', via.Select(proxy => proxy.ConnectString));
-        return new ZooKeeperOptions { Servers = ConnectString.Parse(servers + await NewRootAsync()) };
+        return PatientOptions.For(servers + await NewRootAsync());
     }
 }
 

@@ -47,10 +47,7 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         var log = new FakeLogger<ZooKeeperClient>();
 
-        await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), Tls = Tls },
-            log
-        );
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString) with { Tls = Tls }, log);
         await Eventually.TrueAsync("the client has tried three times", () => proxy.Accepted > 2);
 
         FakeLogRecord record = Assert.Single(log.Collector.GetSnapshot());
@@ -86,7 +83,10 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         CertificateAuthority.WritePem(oldClient, CertificateFile, KeyFile);
         await File.WriteAllTextAsync(AuthorityFile, _old.Certificate.ExportCertificatePem());
         await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse($"localhost:{before.Port},localhost:{after.Port}"), Tls = Tls }
+            PatientOptions.For($"localhost:{before.Port},localhost:{after.Port}") with
+            {
+                Tls = Tls,
+            }
         );
         await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
         long session = client.SessionId;

@@ -184,7 +184,7 @@ public sealed class StandaloneTlsConformanceTests(SecureZooKeeperFixture zookeep
 public sealed class EnsembleConformanceTests(EnsembleFixture fixture) : ConformanceTests
 {
     private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
-        OpenAsync(root, new ZooKeeperOptions { Servers = ConnectString.Parse(fixture.Ensemble.ConnectString) });
+        OpenAsync(root, PatientOptions.For(fixture.Ensemble.ConnectString));
 }
 
 /// <summary>Runs against a three-server ensemble with a TLS proxy in front of each server.</summary>
@@ -212,9 +212,8 @@ public sealed class EnsembleTlsConformanceTests : ConformanceTests, IDisposable
     private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
         OpenAsync(
             root,
-            new ZooKeeperOptions
+            PatientOptions.For(string.Join(',', _fronts.Select(front => $"localhost:{front.Port}"))) with
             {
-                Servers = ConnectString.Parse(string.Join(',', _fronts.Select(front => $"localhost:{front.Port}"))),
                 Tls = new TlsOptions { CertificateAuthorities = [_authority.Certificate] },
             }
         );

@@ -17,7 +17,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     public async Task Client_connects_to_a_server_that_starts_late()
     {
         int port = FreePort.Next();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{port}") });
+        await using var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{port}"));
         Task<Stat?> waiting = client.ExistsAsync("/");
         await Eventually.TrueAsync("the client is connecting", () => client.Status.State == SessionState.Connecting);
         Assert.False(waiting.IsCompleted);
@@ -45,11 +45,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
         );
         using TcpClient silent = await Eventually.CompletesAsync("the client connects", listener.AcceptTcpClientAsync());
 
-        using TcpClient second = await Eventually.CompletesAsync(
-            "the client connects again",
-            listener.AcceptTcpClientAsync(),
-            TimeSpan.FromSeconds(5)
-        );
+        await StallDetector.WithinAsync(TimeSpan.FromSeconds(5), "the client connects again", listener.Pending);
     }
 
     [Fact]
@@ -61,7 +57,13 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
         {
             _ = proxy.RewriteNextConnectResponse(response =>
             {
-                end.Wait(1_300);
+                // After a stall, this thread must not deliver the response before the client has noticed its timeout.
+                var detector = new StallDetector(TimeSpan.FromMilliseconds(250));
+                while (detector.TimeSinceStall() < TimeSpan.FromMilliseconds(1_300))
+                {
+                    end.Wait(10);
+                }
+
                 return response;
             });
         }
@@ -156,13 +158,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
         using ZooKeeperProxy second = Fixture.NewProxy();
         using ZooKeeperProxy third = Fixture.NewProxy();
         ZooKeeperProxy[] proxies = [first, second, third];
-        // The session has to outlive the attempts, also on a slow machine.
-        await using var client = new ZooKeeperClient(
-            await Fixture.NewOptionsAsync(proxies) with
-            {
-                SessionTimeout = TimeSpan.FromSeconds(40),
-            }
-        );
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxies));
         await client.WhenConnectedAsync();
         long session = client.SessionId;
         int before = proxies.Sum(proxy => proxy.Accepted);
@@ -185,12 +181,11 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         var log = new FakeLogger<ZooKeeperClient>();
-        ZooKeeperOptions options = await Fixture.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(1) };
-        await using var client = new ZooKeeperClient(options, log);
-        await client.CreateAsync("/n");
+        _ = proxy.ShortenNextTimeout(TimeSpan.FromSeconds(1), proxy.Refuse);
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy), log);
+        await Eventually.TrueAsync("the client has a session", () => client.SessionId != 0);
 
-        proxy.Refuse();
-        await proxy.CutAsync(client);
+        proxy.Cut();
 
         await Eventually.TrueAsync("the alarm is raised", () =>
             log
@@ -258,7 +253,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         proxy.Refuse();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         using var cancellationToken = new CancellationTokenSource();
         Task waiting = client.WhenConnectedAsync(cancellationToken.Token);
 
@@ -285,11 +280,13 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
             using var first = new FullBacklog();
             using var second = new FullBacklog();
             using var third = new FullBacklog();
-            ZooKeeperOptions options = await Fixture.NewOptionsAsync() with { SessionTimeout = TimeSpan.FromSeconds(60) };
+            ZooKeeperOptions options = await Fixture.NewOptionsAsync();
             string text = $"127.0.0.1:{first.Port},127.0.0.1:{second.Port},127.0.0.1:{third.Port},{options.Servers}";
             await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
 
-            await Eventually.CompletesAsync("the living server is found", client.WhenConnectedAsync(), TimeSpan.FromSeconds(10));
+            await StallDetector.WithinAsync(TimeSpan.FromSeconds(10), "the living server is found", () =>
+                client.Status.State == SessionState.Connected
+            );
         }
 
         [Fact]

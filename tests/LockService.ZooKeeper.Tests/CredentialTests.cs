@@ -184,8 +184,11 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
         };
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(enforcing);
         ZooKeeperOptions options = SecureZooKeeperFixture.OptionsFor(server.Port, tls: null);
+        using var proxy = new ZooKeeperProxy(server.Port);
+        proxy.ShortenTimeouts(TimeSpan.FromSeconds(2));
 
-        await EndsAsync(options with { SessionTimeout = TimeSpan.FromSeconds(2) }, "enforces");
+        // The first client sends nothing but a ping.
+        await EndsAsync(PatientOptions.For(proxy.ConnectString), "enforces");
         await EndsAsync(options, "enforces", client => client.ExistsAsync("/"));
         await EndsAsync(
             options with
@@ -253,9 +256,8 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
 
     /// <summary>Options for a plaintext connection, which lets the proxy parse the frames.</summary>
     private ZooKeeperOptions InClear(CredentialOptions credentials, ZooKeeperProxy? proxy = null) =>
-        new()
+        PatientOptions.For(proxy?.ConnectString ?? zookeeper.Server.ConnectString) with
         {
-            Servers = ConnectString.Parse(proxy?.ConnectString ?? zookeeper.Server.ConnectString),
             Credentials = credentials with { AllowPasswordsWithoutTls = true },
         };
 }

@@ -9,12 +9,12 @@ public abstract class DisposalTests(ZooKeeperFixture zookeeper)
     /// The time that disposal may take. The client waits at most two seconds for the server to confirm the close, and the rest is slack for
     /// a loaded machine. The limit is below the session timeouts in these tests, so a disposal that waits for the session to expire fails.
     /// </summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(9);
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(15);
 
     [Fact]
     public async Task Dispose_returns_promptly_if_the_client_never_connected()
     {
-        var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()}") });
+        var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{FreePort.Next()}"));
         Task<Stat?> waiting = client.ExistsAsync("/");
 
         await Dispose(client);
@@ -28,8 +28,7 @@ public abstract class DisposalTests(ZooKeeperFixture zookeeper)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         proxy.Stall();
-        var options = new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) };
-        var client = new ZooKeeperClient(options);
+        var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         await Eventually.TrueAsync("the client waits for the handshake", () => proxy.Accepted == 1);
 
         await Dispose(client);
@@ -77,7 +76,7 @@ public abstract class DisposalTests(ZooKeeperFixture zookeeper)
     [Fact]
     public async Task Requests_issued_before_Dispose_complete_before_the_session_closes()
     {
-        var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        var client = new ZooKeeperClient((await zookeeper.NewOptionsAsync()).WithoutCloseTimeout());
         Task<CreatedNode>[] requests = [.. Enumerable.Range(0, 500).Select(i => client.CreateAsync($"/n{i}"))];
         await client.WhenConnectedAsync();
 
@@ -124,12 +123,7 @@ public abstract class DisposalTests(ZooKeeperFixture zookeeper)
         public async Task Dispose_interrupts_a_pending_TCP_connect()
         {
             using var full = new FullBacklog();
-            var options = new ZooKeeperOptions
-            {
-                Servers = ConnectString.Parse($"127.0.0.1:{full.Port}"),
-                SessionTimeout = TimeSpan.FromMinutes(1),
-            };
-            var client = new ZooKeeperClient(options);
+            var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{full.Port}"));
             await Eventually.TrueAsync("the client tries to connect", () => full.Waiting == 1);
 
             await Dispose(client);

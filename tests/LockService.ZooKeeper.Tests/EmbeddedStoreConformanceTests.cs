@@ -12,8 +12,7 @@ public sealed class EmbeddedStoreConformanceTests : ConformanceTests, IAsyncLife
 
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
-    private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
-        OpenAsync(root, new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
+    private protected override Task<ZooKeeperClient> OpenAsync(string root) => OpenAsync(root, PatientOptions.For(_server.ConnectString));
 }
 
 /// <summary>Runs against the embedded store over an in-process connection.</summary>
@@ -26,5 +25,5 @@ public sealed class InProcessConformanceTests : ConformanceTests, IAsyncLifetime
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
-        OpenAsync(root, new ZooKeeperOptions { Servers = ConnectString.Parse("127.0.0.1"), InProcess = _server.Connect });
+        OpenAsync(root, PatientOptions.For("127.0.0.1") with { InProcess = _server.Connect });
 }

@@ -19,7 +19,7 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
         ZooKeeperServer leaving = (await _ensemble.FollowersAsync())[0];
         await using ZooKeeperClient admin = Admin(leader.ConnectString);
         using var proxy = new ZooKeeperProxy(leaving.Port);
-        await using var client = new ZooKeeperClient(Options(proxy.ConnectString));
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         string node = $"/{Guid.NewGuid():N}";
         await client.CreateAsync(node, mode: CreateMode.Ephemeral);
         Watched<NodeData>? before = await client.WatchConfigAsync();
@@ -48,7 +48,7 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
     [Fact]
     public async Task Reconfigure_without_permission_fails_with_NoAuth()
     {
-        await using var anybody = new ZooKeeperClient(Options(_ensemble.ConnectString));
+        await using var anybody = new ZooKeeperClient(PatientOptions.For(_ensemble.ConnectString));
         NodeData? before = (await anybody.WatchConfigAsync())?.Value;
 
         Task<NodeData> tried = anybody.ReconfigureAsync([], [1]);
@@ -64,11 +64,9 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
         Assert.Equal(RequestOutcome.Rejected, refused.Outcome);
     }
 
-    private static ZooKeeperOptions Options(string servers) => new() { Servers = ConnectString.Parse(servers) };
-
     private static ZooKeeperClient Admin(string servers) =>
         new(
-            Options(servers) with
+            PatientOptions.For(servers) with
             {
                 Credentials = new CredentialOptions { Digest = [ZooKeeperEnsemble.Super], AllowPasswordsWithoutTls = true },
             }

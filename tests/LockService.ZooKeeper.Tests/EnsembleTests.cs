@@ -30,7 +30,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         ZooKeeperServer leader = await _ensemble.LeaderAsync();
         ZooKeeperServer follower = (await _ensemble.FollowersAsync())[0];
         using var second = new Link(leader.Port);
-        await using var client = new ZooKeeperClient(Options(follower.ConnectString) with { Pin = new EnsemblePin() });
+        await using var client = new ZooKeeperClient(PatientOptions.For(follower.ConnectString) with { Pin = new EnsemblePin() });
         await client.WhenConnectedAsync();
         client.UpdateServers(ConnectString.Parse($"{_ensemble.ConnectString},127.0.0.1:{second.Port}").Servers);
         SessionStatus connected = client.Status;
@@ -51,7 +51,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     public async Task Session_fails_over_with_its_ephemeral_znodes_and_watches_when_its_follower_crashes()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
-        await using var other = new ZooKeeperClient(Options(_ensemble.ConnectString));
+        await using var other = new ZooKeeperClient(PatientOptions.For(_ensemble.ConnectString));
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         Watched<NodeData>? watched = await client.WatchDataAsync(_root);
         long session = client.SessionId;
@@ -89,12 +89,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     public async Task Session_survives_and_reconnects_are_rate_limited_while_the_quorum_is_lost()
     {
         ZooKeeperProxy[] proxies = [.. _ensemble.Servers.Select(server => new ZooKeeperProxy(server.Port))];
-        await using var client = new ZooKeeperClient(
-            Options(string.Join(',', proxies.Select(proxy => proxy.ConnectString))) with
-            {
-                SessionTimeout = TimeSpan.FromSeconds(60),
-            }
-        );
+        await using var client = new ZooKeeperClient(PatientOptions.For(string.Join(',', proxies.Select(proxy => proxy.ConnectString))));
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
         Task<SessionStatus> lost = client.Status.Next;
@@ -102,8 +97,8 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         // Without a quorum, the remaining server accepts connections and then closes them.
         await Task.WhenAll((await _ensemble.FollowersAsync()).Select(server => server.StopAsync()));
         await Eventually.CompletesAsync("the client notices", lost);
-        int before = proxies.Sum(proxy => proxy.Accepted);
         long start = TimeProvider.System.GetTimestamp();
+        int before = proxies.Sum(proxy => proxy.Accepted);
         await Eventually.TrueAsync("22 attempts have happened", () => proxies.Sum(proxy => proxy.Accepted) >= before + 22, s_recovery);
         TimeSpan took = TimeProvider.System.GetElapsedTime(start);
         await _ensemble.RestoreAsync();
@@ -120,7 +115,8 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     [Fact]
     public async Task Session_fails_over_from_a_frozen_follower_without_expiring()
     {
-        await using ZooKeeperClient client = await ClientOfFollowersAsync();
+        // The client notices the silence after two thirds of the timeout. The last third has to cover the failover and any stall.
+        await using ZooKeeperClient client = await ClientOfFollowersAsync(sessionTimeout: TimeSpan.FromSeconds(21));
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
         ZooKeeperServer used = _ensemble.ServerOf(client);
@@ -137,6 +133,9 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         await Assert.ThrowsAsync<ConnectionLossException>(() => waiting);
         Assert.Equal(session, (await Eventually.CompletesAsync("the client has moved", client.ExistsAsync(_root)))?.EphemeralOwner);
         Assert.NotSame(used, _ensemble.ServerOf(client));
+
+        // The leader has dropped the frozen follower. If it were only resumed, it could accept and then lose the next test's client.
+        await used.StopAsync();
     }
 
     [Fact]
@@ -145,10 +144,15 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
         using var first = new ZooKeeperProxy(followers[0].Port);
         using var second = new ZooKeeperProxy(followers[1].Port);
-        await using var client = new ZooKeeperClient(Options($"{first.ConnectString},{second.ConnectString}"));
+        await using var client = new ZooKeeperClient(
+            PatientOptions.For($"{first.ConnectString},{second.ConnectString}") with
+            {
+                RequestTimeout = TimeSpan.FromSeconds(10),
+            }
+        );
         await client.CreateAsync(_root);
         (ZooKeeperProxy used, ZooKeeperServer behind) = first.Connects.Count > 0 ? (first, followers[0]) : (second, followers[1]);
-        await using var other = new ZooKeeperClient(Options(behind.ConnectString));
+        await using var other = new ZooKeeperClient(PatientOptions.For(behind.ConnectString));
         await other.SyncAsync("/");
 
         used.Stall(ProxyDirections.ToServer);
@@ -178,7 +182,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         await using ZooKeeperServer older = await ZooKeeperServer.StartNewAsync();
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
         using var proxy = new ZooKeeperProxy(followers[0].Port);
-        await using var client = new ZooKeeperClient(Options(proxy.ConnectString));
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
 
@@ -208,14 +212,12 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         }
     }
 
-    private static ZooKeeperOptions Options(string servers) =>
-        new() { Servers = ConnectString.Parse(servers), SessionTimeout = TimeSpan.FromSeconds(6) };
-
     /// <summary>Returns a connected client whose connect string lists only the two followers.</summary>
-    private async Task<ZooKeeperClient> ClientOfFollowersAsync()
+    private async Task<ZooKeeperClient> ClientOfFollowersAsync(TimeSpan? sessionTimeout = null)
     {
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
-        var client = new ZooKeeperClient(Options(string.Join(',', followers.Select(server => server.ConnectString))));
+        ZooKeeperOptions options = PatientOptions.For(string.Join(',', followers.Select(server => server.ConnectString)));
+        var client = new ZooKeeperClient(options with { SessionTimeout = sessionTimeout ?? options.SessionTimeout });
         await Eventually.CompletesAsync("a follower is connected", client.WhenConnectedAsync());
         return client;
     }

@@ -43,12 +43,7 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
     public async Task Replies_of_all_types_are_decoded_when_they_arrive_in_one_TCP_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(
-            await zookeeper.NewOptionsAsync(proxy) with
-            {
-                SessionTimeout = TimeSpan.FromMinutes(1),
-            }
-        );
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         IReadOnlyList<(RequestKind Kind, string Parent)> all = await EveryRequest.PrepareAsync(client);
 
         // Skip RemoveWatches: it takes two round trips, so its replies cannot be held back for one segment.
@@ -75,18 +70,22 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
     private async Task SendIntoBlackHoleAsync(ProxyDirections directions)
     {
         using ZooKeeperProxy hole = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(hole) with { SessionTimeout = TimeSpan.FromSeconds(4) };
-        await using var client = new ZooKeeperClient(options);
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(hole));
         IReadOnlyList<(RequestKind Kind, string Parent)> all = await EveryRequest.PrepareAsync(client);
         long session = client.SessionId;
-        Task<SessionStatus> lost = client.Status.Next;
 
-        hole.Stall(directions);
+        // Queue the requests for the next connection. Only that one has a short timeout, so a stall cannot break any other.
+        hole.Refuse();
+        await hole.CutAsync(client);
         Task[] requests = [.. all.Select(request => EveryRequest.SendAsync(client, request.Kind, request.Parent))];
-        await Eventually.CompletesAsync("the silence is noticed", lost);
-        hole.Resume();
+        _ = hole.ShortenNextTimeout(TimeSpan.FromSeconds(4), () => hole.Stall(directions));
+        hole.Admit();
 
-        await Task.WhenAll(requests.Select(request => Assert.ThrowsAsync<ConnectionLossException>(() => request)));
+        await Eventually.CompletesAsync(
+            "the silence is noticed",
+            Task.WhenAll(requests.Select(request => Assert.ThrowsAsync<ConnectionLossException>(() => request)))
+        );
+        hole.Resume();
         Stat? set = await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync($"/{RequestKind.SetData}/there"));
         Assert.Equal(session, client.SessionId);
         Assert.InRange(set!.Value.Version, 0, 1);

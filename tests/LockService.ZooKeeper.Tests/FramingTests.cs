@@ -27,12 +27,7 @@ public abstract class FramingTests(ZooKeeperFixture zookeeper)
     public async Task A_hundred_replies_are_decoded_when_they_arrive_in_one_TCP_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(
-            await zookeeper.NewOptionsAsync(proxy) with
-            {
-                SessionTimeout = TimeSpan.FromMinutes(1),
-            }
-        );
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.WhenConnectedAsync();
         proxy.Coalesce(100);
 

@@ -50,7 +50,7 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
-        await using var leaving = new ZooKeeperClient(options);
+        await using var leaving = new ZooKeeperClient(options.WithoutCloseTimeout());
         await using var kazoo = new Kazoo(options.Servers);
         await using var staying = new Kazoo(options.Servers);
 

@@ -1,4 +1,5 @@
 using LockService.Testing;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
@@ -14,18 +15,20 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
     {
         using ZooKeeperProxy first = zookeeper.NewProxy();
         using ZooKeeperProxy second = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(first, second) with { SessionTimeout = TimeSpan.FromSeconds(6) };
-        await using var client = new ZooKeeperClient(options);
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(first, second));
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         long session = client.SessionId;
-        (ZooKeeperProxy used, ZooKeeperProxy other) = first.Connects.Count > 0 ? (first, second) : (second, first);
-        long start = TimeProvider.System.GetTimestamp();
+        (ZooKeeperProxy healthy, ZooKeeperProxy hole) = first.Connects.Count > 0 ? (first, second) : (second, first);
+        var timeout = TimeSpan.FromSeconds(6);
 
-        used.Stall(directions);
+        // Only the black-holed connection has a short timeout, so a stall cannot break any other.
+        Task blackHoled = hole.ShortenNextTimeout(timeout, () => hole.Stall(directions));
+        healthy.Refuse();
+        healthy.Cut();
+        await Eventually.CompletesAsync("the client has connected to the black hole", blackHoled);
+        healthy.Admit();
 
-        await Eventually.TrueAsync("the client has moved", () => other.Connects.Count == 1);
-        TimeSpan took = TimeProvider.System.GetElapsedTime(start);
-        Assert.True(took < options.SessionTimeout, $"{directions}: noticed after {took}");
+        await StallDetector.WithinAsync(timeout, $"the client has left the black hole ({directions})", () => healthy.Connects.Count > 1);
         Assert.Equal(session, (await client.ExistsAsync("/e"))?.EphemeralOwner);
     }
 
@@ -33,71 +36,96 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
     public async Task Request_timeout_drops_the_connection_even_if_pings_succeed()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with
-        {
-            SessionTimeout = TimeSpan.FromSeconds(1),
-            RequestTimeout = TimeSpan.FromSeconds(2),
-        };
+        var clock = new FakeTimeProvider();
+        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { Clock = clock, RequestTimeout = TimeSpan.FromMinutes(10) };
         await using var client = new ZooKeeperClient(options);
-        await client.WhenConnectedAsync();
-        _ = proxy.SwallowNextReply(RequestKind.Create2);
+        Task swallowed = proxy.SwallowNextReply(RequestKind.Create2);
+        Task create = client.CreateAsync("/n");
+        await Eventually.CompletesAsync("the reply is lost", swallowed);
+        await Eventually.TrueAsync("pings continue", () =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return Pings(proxy) >= 3;
+        });
+        Assert.False(create.IsCompleted);
 
-        ConnectionLossException unknown = await Assert.ThrowsAsync<ConnectionLossException>(() => client.CreateAsync("/n"));
+        clock.Advance(options.RequestTimeout);
 
+        ConnectionLossException unknown = await Assert.ThrowsAsync<ConnectionLossException>(() => create);
         Assert.Contains("unanswered", unknown.Message, StringComparison.Ordinal);
-        Assert.True(proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 3, "pings continued");
         Assert.NotNull(await client.ExistsAsync("/n"));
     }
 
     [Fact]
     public async Task Pings_keep_an_idle_session_alive()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(
-            await zookeeper.NewOptionsAsync(proxy) with
-            {
-                SessionTimeout = TimeSpan.FromSeconds(4),
-            }
-        );
-        await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
+        // A stall of a third of the timeout may break the connection, so only a session without a stall is judged. The detector cannot
+        // see a stall of Apache ZooKeeper's process, so that server gets a longer timeout.
+        var timeout = TimeSpan.FromSeconds(zookeeper.Server is InMemoryTestServer ? 4 : 15);
+        await Eventually.TrueAsync("a session has idled without a stall", IdleAsync, TimeSpan.FromMinutes(3));
 
-        await Eventually.TrueAsync("the pings span more than a session timeout", () =>
-            proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 4
-        );
+        async Task<bool> IdleAsync()
+        {
+            using ZooKeeperProxy proxy = zookeeper.NewProxy();
+            ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = timeout };
+            var detector = new StallDetector(timeout / 4);
+            await using var client = new ZooKeeperClient(options);
 
-        Assert.NotNull(await client.ExistsAsync("/e"));
-        Assert.Single(proxy.Connects);
+            await Eventually.TrueAsync(
+                "the pings span more than a session timeout",
+                () => detector.HasStalled() || Pings(proxy) >= 4,
+                TimeSpan.FromMinutes(1)
+            );
+
+            bool isAlive = client.Status.State == SessionState.Connected && proxy.Connects.Count == 1;
+            bool hasStalled = detector.HasStalled();
+            Assert.True(isAlive || hasStalled, "the session is alive on its first connection");
+            return !hasStalled;
+        }
     }
 
     [Fact]
     public async Task AliveUntil_counts_from_the_send_time_and_stops_advancing_without_replies()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(6) };
-        await using var client = new ZooKeeperClient(options);
-        long before = TimeProvider.System.GetTimestamp();
-        await client.SyncAsync("/");
-        TimeSpan certain = TimeProvider.System.GetElapsedTime(before, client.AliveUntil);
-        Assert.InRange(certain, client.SessionTimeout, client.SessionTimeout + TimeProvider.System.GetElapsedTime(before));
+        var clock = new FakeTimeProvider();
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { Clock = clock });
+        await client.WhenConnectedAsync();
+        (Task delayed, long delayedAt) = await SyncWithoutReplyAsync(count: 1);
+        proxy.Resume();
+        await delayed;
+        Assert.Equal(client.SessionTimeout, clock.GetElapsedTime(delayedAt, client.AliveUntil));
         await Eventually.TrueAsync("a ping moves it", () =>
-            TimeProvider.System.GetElapsedTime(before, client.AliveUntil) > client.SessionTimeout + TimeSpan.FromSeconds(1)
-        );
-
-        proxy.Stall(ProxyDirections.ToClient);
-        long stalled = TimeProvider.System.GetTimestamp();
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return clock.GetElapsedTime(delayedAt, client.AliveUntil) > client.SessionTimeout;
+        });
         Task<SessionStatus> next = client.Status.Next;
-        Task waiting = client.SyncAsync("/");
-        SessionStatus lost = await Eventually.CompletesAsync("the silence is noticed", next);
 
+        (Task waiting, long sentAt) = await SyncWithoutReplyAsync(count: 2);
+        proxy.Cut();
+
+        SessionStatus lost = await Eventually.CompletesAsync("the cut is noticed", next);
         Assert.True(
-            TimeProvider.System.GetElapsedTime(stalled, client.AliveUntil) <= client.SessionTimeout,
+            clock.GetElapsedTime(sentAt, client.AliveUntil) < client.SessionTimeout,
             "packets without a reply do not advance AliveUntil"
         );
-        Assert.True(
-            TimeProvider.System.GetElapsedTime(lost.Since) > client.SessionTimeout / 3,
-            "the disconnection is dated from the unanswered request"
-        );
+        Assert.True(lost.Since <= sentAt, "the disconnection is dated from the unanswered request");
         await Assert.ThrowsAsync<ConnectionLossException>(() => waiting);
+
+        // Holds back all replies, and sends a sync whose send time differs from all earlier and later timestamps.
+        async Task<(Task Sync, long SentAt)> SyncWithoutReplyAsync(int count)
+        {
+            proxy.Stall(ProxyDirections.ToClient);
+            clock.Advance(TimeSpan.FromSeconds(1));
+            long now = clock.GetTimestamp();
+            Task sync = client.SyncAsync("/");
+            await Eventually.TrueAsync("the sync was sent", () =>
+                proxy.Requests.Count(request => request.Kind == RequestKind.Sync) == count
+            );
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return (sync, now);
+        }
     }
 
     [Fact]
@@ -153,6 +181,8 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
             );
     }
 
+    private static int Pings(ZooKeeperProxy proxy) => proxy.Requests.Count(request => request.Kind == RequestKind.Ping);
+
     public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : LivenessTests(zookeeper), IClassFixture<ZooKeeperFixture>;
 
     [Collection(SharedZooKeeper.Name)]
@@ -163,11 +193,8 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
         public async Task Frozen_server_disconnects_the_client_but_the_session_survives()
         {
             await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-            var options = new ZooKeeperOptions
-            {
-                Servers = ConnectString.Parse(server.ConnectString),
-                SessionTimeout = TimeSpan.FromSeconds(4),
-            };
+            // The client notices the silence after two thirds of the timeout. The last third has to cover any stall.
+            ZooKeeperOptions options = PatientOptions.For(server.ConnectString) with { SessionTimeout = TimeSpan.FromSeconds(20) };
             await using var client = new ZooKeeperClient(options);
             await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
             long session = client.SessionId;

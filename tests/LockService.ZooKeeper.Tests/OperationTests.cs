@@ -190,7 +190,7 @@ public abstract class OperationTests(ZooKeeperFixture zookeeper)
     public async Task Closing_the_session_removes_its_ephemeral_nodes_at_once()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
-        var client = new ZooKeeperClient(options);
+        var client = new ZooKeeperClient(options.WithoutCloseTimeout());
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
 
         await client.DisposeAsync();
@@ -253,7 +253,7 @@ public abstract class OperationTests(ZooKeeperFixture zookeeper)
                 SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "100" },
             };
             await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
-            await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
+            await using var client = new ZooKeeperClient(PatientOptions.For(server.ConnectString));
             await client.CreateAsync("/c", mode: CreateMode.Container);
             await client.CreateAsync("/t", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromMilliseconds(1));
             await client.CreateAsync("/plain");

@@ -1,4 +1,5 @@
 using LockService.Testing;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
@@ -88,13 +89,23 @@ public abstract class OutcomeTests(ZooKeeperFixture zookeeper)
     public async Task Request_delayed_past_its_timeout_is_applied_at_most_once()
     {
         using ZooKeeperProxy old = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(old) with { RequestTimeout = TimeSpan.FromMilliseconds(300) };
+        var clock = new FakeTimeProvider();
+        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(old) with { Clock = clock };
         await using var client = new ZooKeeperClient(options);
         await client.WhenConnectedAsync();
         old.Stall(ProxyDirections.ToServer);
-        await Assert.ThrowsAsync<ConnectionLossException>(() => client.CreateAsync("/n-", mode: CreateMode.PersistentSequential));
+        // Keep the client from starting a handshake, which the advancing clock would time out.
+        old.Refuse();
+        Task delayed = client.CreateAsync("/n-", mode: CreateMode.PersistentSequential);
+        await Eventually.TrueAsync("the request has timed out", () =>
+        {
+            clock.Advance(options.RequestTimeout);
+            return delayed.IsCompleted;
+        });
+        await Assert.ThrowsAsync<ConnectionLossException>(() => delayed);
 
         old.Resume();
+        old.Admit();
         await client.SyncAsync("/");
 
         NodeChildren? children = await client.GetChildrenAsync("/");
@@ -106,7 +117,7 @@ public abstract class OutcomeTests(ZooKeeperFixture zookeeper)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
-        var client = new ZooKeeperClient(options);
+        var client = new ZooKeeperClient(options.WithoutCloseTimeout());
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         _ = proxy.DropNextReply(RequestKind.CloseSession);
 

@@ -74,7 +74,7 @@ public abstract class ReadmeTests(ZooKeeperFixture zookeeper)
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
-        var other = new ZooKeeperClient(options);
+        var other = new ZooKeeperClient(options.WithoutCloseTimeout());
         await other.CreateAsync("/leader", mode: CreateMode.Ephemeral);
         Task waiting = WaitAsync();
 

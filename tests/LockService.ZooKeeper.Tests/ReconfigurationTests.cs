@@ -45,11 +45,9 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     [Fact]
     public async Task Client_with_a_chroot_can_change_the_ensemble_membership_and_watch_the_config()
     {
-        await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
+        await using var root = new ZooKeeperClient(PatientOptions.For(_server.ConnectString));
         await root.CreateAsync("/chroot");
-        await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString + "/chroot") }
-        );
+        await using var client = new ZooKeeperClient(PatientOptions.For(_server.ConnectString + "/chroot"));
         Watched<NodeData>? before = await client.WatchConfigAsync();
         string observer = $"server.2=127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:observer;127.0.0.1:{FreePort.Next()}";
 
@@ -69,7 +67,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     [Fact]
     public async Task Reconfigure_rejects_a_missing_quorum_and_invalid_arguments()
     {
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(_server.ConnectString));
         string voter = $"server.2=127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:participant;127.0.0.1:{FreePort.Next()}";
 
         await Refused.WithAsync(ErrorCode.NewConfigNoQuorum, EnsembleOperations.ConfigPath, client.ReconfigureAsync([voter], []));

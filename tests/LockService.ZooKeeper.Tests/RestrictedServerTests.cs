@@ -29,7 +29,7 @@ public sealed class RestrictedServerTests : IAsyncLifetime
     [Fact]
     public async Task Disabled_features_and_quotas_report_their_error_code_and_keep_the_connection()
     {
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(_server.ConnectString));
         await client.CreateAsync("/full");
         await client.CreateAsync("/zookeeper/quota/full");
         await client.CreateAsync(

@@ -43,8 +43,7 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
     }
 
     /// <summary>Options for connecting to <c>localhost</c>, the name in the server's certificate.</summary>
-    public static ZooKeeperOptions OptionsFor(int port, TlsOptions? tls) =>
-        new() { Servers = ConnectString.Parse($"localhost:{port}"), Tls = tls };
+    public static ZooKeeperOptions OptionsFor(int port, TlsOptions? tls) => PatientOptions.For($"localhost:{port}") with { Tls = tls };
 
     public ZooKeeperOptions SecureOptions() => OptionsFor(Server.SecurePort, Tls);
 

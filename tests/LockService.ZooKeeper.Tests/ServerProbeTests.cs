@@ -17,9 +17,8 @@ public sealed class ServerProbeTests
         using var toOwn = new ZooKeeperProxy(own.Port, at[1]);
         using var toOther = new ZooKeeperProxy(other.Port, at[2]);
         await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions
+            PatientOptions.For($"zookeeper:{own.Port}") with
             {
-                Servers = ConnectString.Parse($"zookeeper:{own.Port}"),
                 Names = new NameResolver(_ => [.. at.Select(endpoint => endpoint.Address)], TimeSpan.FromSeconds(10)),
             }
         );

@@ -11,14 +11,7 @@ public sealed class ServerProcessTests
     public async Task A_session_survives_the_crash_and_restart_of_the_only_server()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-        await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions
-            {
-                Servers = ConnectString.Parse(server.ConnectString),
-                // The session must outlast the restart of the server, which can be slow on a loaded machine.
-                SessionTimeout = TimeSpan.FromMinutes(1),
-            }
-        );
+        await using var client = new ZooKeeperClient(PatientOptions.For(server.ConnectString));
         await client.CreateAsync("/a", "x"u8.ToArray(), CreateMode.Ephemeral);
         long session = client.SessionId;
 
@@ -33,7 +26,7 @@ public sealed class ServerProcessTests
     public async Task Session_closed_from_another_connection_is_reported_as_expired()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(server.ConnectString));
         await client.CreateAsync("/a", mode: CreateMode.Ephemeral);
 
         await server.KillSessionAsync(client);

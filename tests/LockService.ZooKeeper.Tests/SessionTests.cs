@@ -81,7 +81,7 @@ public abstract class SessionTests(ZooKeeperFixture zookeeper)
     public async Task Reconnect_ignores_the_zxid_of_a_notification()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         Watched<Stat?> watched = await client.WatchExistsAsync("/zxid-of-a-notification");
         long seen = proxy.HighestReplyZxid;
 

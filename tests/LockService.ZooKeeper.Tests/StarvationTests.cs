@@ -18,10 +18,10 @@ public sealed class StarvationTests
     {
         await using var server = new InMemoryTestServer();
         using var proxy = new ZooKeeperProxy(server.Port);
-        var options = new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(1) };
-        await using var client = new ZooKeeperClient(options);
-        await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
-        long session = client.SessionId;
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
+        await client.WhenConnectedAsync();
+        proxy.ShortenTimeouts(TimeSpan.FromSeconds(1));
+        await proxy.CutAsync(client);
         using var release = new ManualResetEventSlim();
         int blocked = 0;
         Task[] blockers =
@@ -36,20 +36,29 @@ public sealed class StarvationTests
                     })
                 ),
         ];
-        // Wait by spinning on this thread, because an await would need the blocked pool. Wait for ten pings, which span three session
-        // timeouts, and force a reconnect after the fifth.
-        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 5, TimeSpan.FromSeconds(30)), "pings continue");
+        // Wait by spinning on this thread, because an await would need the blocked pool.
+        Assert.True(SpinWait.SpinUntil(() => HasLastingConnection(proxy, after: 0), Eventually.DefaultDeadline), "pings continue");
+        int accepted = proxy.Accepted;
         proxy.Cut();
-        Assert.True(SpinWait.SpinUntil(() => proxy.Connects.Count >= 2, TimeSpan.FromSeconds(30)), "the client reconnects");
-        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 10, TimeSpan.FromSeconds(30)), "pings continue after the reconnect");
+        Assert.True(
+            SpinWait.SpinUntil(() => HasLastingConnection(proxy, after: accepted), Eventually.DefaultDeadline),
+            "the client reconnects, and pings continue"
+        );
         Assert.True(Volatile.Read(ref blocked) < blockers.Length, "the pool was blocked all the time");
 
         release.Set();
         await Task.WhenAll(blockers);
 
-        Assert.Equal(session, (await client.ExistsAsync("/e"))?.EphemeralOwner);
-        Assert.Equal(2, proxy.Connects.Count);
+        Assert.Null(client.Status.End);
     }
 
-    private static int Pings(ZooKeeperProxy proxy) => proxy.Requests.Count(request => request.Kind == RequestKind.Ping);
+    /// <summary>
+    /// Whether a connection with a number above <paramref name="after"/> has carried four pings, which span more than the session timeout.
+    /// The client would have dropped it before then if it had not read the replies. If a stall breaks it, the next connection can qualify.
+    /// </summary>
+    private static bool HasLastingConnection(ZooKeeperProxy proxy, int after) =>
+        proxy
+            .Requests.Where(request => request.Kind == RequestKind.Ping && request.Connection > after)
+            .CountBy(request => request.Connection)
+            .Any(pings => pings.Value >= 4);
 }

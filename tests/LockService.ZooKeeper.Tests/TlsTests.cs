@@ -232,7 +232,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         );
         await Eventually.TrueAsync("it is connecting", listener.Pending);
 
-        await Eventually.CompletesAsync("it is closed", stuck.DisposeAsync().AsTask(), TimeSpan.FromSeconds(10));
+        await Eventually.CompletesAsync("it is closed", stuck.DisposeAsync().AsTask());
     }
 
     [Fact]
@@ -243,7 +243,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         using var front = new TlsFront(PortOf(proxy), certificate, SslProtocols.Tls13);
         ZooKeeperOptions options = SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Tls) with
         {
-            SessionTimeout = TimeSpan.FromSeconds(3),
+            SessionTimeout = TimeSpan.FromSeconds(18),
         };
         await using var client = new ZooKeeperClient(options);
         await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
@@ -252,7 +252,8 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         proxy.Stall();
 
         SessionStatus lost = await Eventually.CompletesAsync("the silence is noticed", next);
-        Assert.True(TimeProvider.System.GetElapsedTime(lost.Since) > client.SessionTimeout / 4, "the unanswered ping counts");
+        // The ping is due 6 s before the client gives up, but a stall may delay it.
+        Assert.True(TimeProvider.System.GetElapsedTime(lost.Since) > TimeSpan.FromMilliseconds(500), "the unanswered ping counts");
     }
 
     [Fact]

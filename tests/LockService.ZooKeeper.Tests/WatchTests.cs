@@ -153,7 +153,7 @@ public abstract class WatchTests(ZooKeeperFixture zookeeper)
     public async Task Notification_frame_captured_from_a_real_server_fires_the_watch()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(proxy.ConnectString));
         Watched<Stat?> watched = await client.WatchExistsAsync("/a");
 
         proxy.Inject(TestVectorTests.Hex("0000001e ffffffff ffffffffffffffff 00000000 00000003 00000003 00000002 2f61"));

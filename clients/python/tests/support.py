@@ -24,6 +24,9 @@ P = ParamSpec("P")
 TIMEOUT = 60.0
 """How long a test waits for something that must happen, even on a slow machine."""
 
+SHORT_TTL = 15.0
+"""For tests that wait for a renewal. It is due after 5 s and the lease is lost after 12 s, so a stall may last 7 s."""
+
 ROOT = Path(__file__).parents[1]
 
 

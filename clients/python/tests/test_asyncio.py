@@ -10,7 +10,7 @@ import pytest
 from lockservice import AsyncClient, AsyncLeadership, Client, LeaseLost, Message
 from lockservice.testing import LocalService
 
-from .support import TIMEOUT, FaultyProxy, async_test, eventually, renewed
+from .support import SHORT_TTL, TIMEOUT, FaultyProxy, async_test, eventually, renewed
 
 
 @async_test
@@ -139,7 +139,7 @@ async def test_anyio_cancel_scope_releases_the_lock(client: Client, service: Loc
 
 @async_test
 async def test_lease_is_renewed_while_the_event_loop_is_blocked(service: LocalService) -> None:
-    async with AsyncClient(service.url) as client, client.lock("blocked", ttl=6) as lease:
+    async with AsyncClient(service.url) as client, client.lock("blocked", ttl=SHORT_TTL) as lease:
         eventually(renewed(lease))
 
 

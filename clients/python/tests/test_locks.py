@@ -12,7 +12,7 @@ import pytest
 from lockservice import AlreadyRan, Client, Leadership, LeaseLost, LockHeld, Unavailable
 from lockservice.testing import LocalService
 
-from .support import TIMEOUT, eventually, renewed
+from .support import SHORT_TTL, TIMEOUT, eventually, renewed
 
 
 def test_block_releases_lock_when_it_raises(client: Client) -> None:
@@ -119,7 +119,7 @@ def test_unreferenced_client_leaks_no_connections(service: LocalService) -> None
 
 
 def test_lease_is_renewed_in_the_background_and_on_request(client: Client) -> None:
-    with client.lock("renewed", ttl=6) as lease:
+    with client.lock("renewed", ttl=SHORT_TTL) as lease:
         eventually(renewed(lease))
     with client.lock("renewed", ttl=3600) as lease:
         expires_at = lease._state._expires_at

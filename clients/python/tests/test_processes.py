@@ -16,7 +16,7 @@ def test_forked_child_renews_its_own_lease_and_never_releases_its_parents(servic
         from lockservice import Client
 
         client = Client()
-        created_before_fork = client.lock("child", ttl=6)
+        created_before_fork = client.lock("child", ttl=15)
         created_before_fork.acquire().release()  # Starts the background threads, which the child does not inherit.
         with client, client.lock("parent", ttl=3600) as inherited:
             if os.fork() == 0:
@@ -59,7 +59,7 @@ def test_frozen_process_sees_at_once_that_its_lease_is_lost(client: Client, serv
     program = """
         from lockservice import Client
 
-        lease = Client().lock("frozen", ttl=2).acquire()
+        lease = Client().lock("frozen", ttl=2, wait=60).acquire()
         print("acquired")
         input()
         print(lease.is_held)

@@ -12,7 +12,7 @@ import pytest
 
 from lockservice import Client, Message, NewMessage, NotFound
 
-from .support import TIMEOUT, FaultyProxy, eventually, renewed
+from .support import SHORT_TTL, TIMEOUT, FaultyProxy, eventually, renewed
 
 
 def test_messages_can_be_dequeued_and_settled_manually(client: Client) -> None:
@@ -142,7 +142,7 @@ def test_message_lease_is_renewed_while_its_handler_runs(client: Client) -> None
         eventually(renewed(message._state))
         message.check()
 
-    queue.consume(handle, lease=6, stop=stop)
+    queue.consume(handle, lease=SHORT_TTL, stop=stop)
     assert queue.messages() == []
 
 

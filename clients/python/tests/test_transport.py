@@ -16,7 +16,7 @@ from lockservice import AsyncClient, Client, LockHeld, RateLimited, ServiceError
 from lockservice._http.endpoints import proxy_for
 from lockservice.testing import LocalService
 
-from .support import TIMEOUT, FaultyProxy, eventually, renewed
+from .support import SHORT_TTL, TIMEOUT, FaultyProxy, eventually, renewed
 
 
 @pytest.fixture(autouse=True)
@@ -62,7 +62,7 @@ def test_many_unlimited_waits_do_not_block_a_holder(client: Client) -> None:
     def take_turn() -> None:
         client.lock("crowded", wait=math.inf).acquire().release()
 
-    with ThreadPoolExecutor(120) as threads, client.lock("crowded", ttl=15) as lease:
+    with ThreadPoolExecutor(120) as threads, client.lock("crowded", ttl=SHORT_TTL) as lease:
         turns = [threads.submit(take_turn) for _ in range(120)]
         eventually(lambda: client.lock("crowded").get().queue_length == 120)
         eventually(renewed(lease))
@@ -74,7 +74,7 @@ def test_many_unlimited_waits_do_not_block_a_holder(client: Client) -> None:
 
 
 def test_renewal_fails_over_from_an_instance_that_hangs(proxy: FaultyProxy, service: LocalService) -> None:
-    with Client([proxy.url, service.url]) as client, client.lock("failover", ttl=7) as lease:
+    with Client([proxy.url, service.url]) as client, client.lock("failover", ttl=SHORT_TTL) as lease:
         proxy.holds_responses = True
         is_renewed = renewed(lease)
         eventually(lambda: is_renewed() or lease.lost.is_set())

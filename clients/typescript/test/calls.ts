@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Client, LeaseLost, NotFound, OutcomeUnknown, RateLimited, ServiceError, Unauthorized, Unavailable } from "lockservice";
 import { counted, granted, networkError, problem, script } from "./fakes.js";
-import { eventually } from "./service.js";
+import { eventually, SHORT_TTL_MS } from "./service.js";
 
 export function testCalls(): void {
   test("a write is retried with one idempotency key after a network error, 502, 503 and 504", async () => {
@@ -63,7 +63,7 @@ export function testCalls(): void {
     let renewed: string[] | undefined;
     const fetch = async (url: unknown, init?: RequestInit) => {
       if (String(url).endsWith("/acquire")) {
-        return Response.json({ leaseId: `lease-${++granted}`, fencingToken: granted, ttlMs: 3_000, waitedMs: 0 });
+        return Response.json({ leaseId: `lease-${++granted}`, fencingToken: granted, ttlMs: SHORT_TTL_MS, waitedMs: 0 });
       }
 
       if (String(url).endsWith("/renew")) {

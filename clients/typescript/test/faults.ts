@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Client } from "lockservice";
 import { granted, recorder } from "./fakes.js";
-import { eventually, Proxy, type Service } from "./service.js";
+import { eventually, Proxy, type Service, SHORT_TTL_MS } from "./service.js";
 
 export function testFaults({ url }: Service): void {
   test("a write is applied once when its responses are lost", async () => {
@@ -74,12 +74,12 @@ export function testFaults({ url }: Service): void {
     await using client = new Client({ url: [await proxy.listen(), url] });
     const name = await nameRoutedTo(proxy, client, "hanging");
     const start = performance.now();
-    await using lease = await client.lock(name, { ttlMs: 12_000 });
+    await using lease = await client.lock(name, { ttlMs: SHORT_TTL_MS });
     assert.equal(proxy.requests.length, 2);
     proxy.delayMs = 60_000;
     await eventually("the first TTL has elapsed", () => {
       lease.check();
-      return performance.now() > start + 12_000;
+      return performance.now() > start + SHORT_TTL_MS;
     });
     proxy.close();
   });

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlreadyRan, Client, type Lease, LeaseLost, LockHeld } from "lockservice";
-import { eventually, type Service } from "./service.js";
+import { eventually, type Service, SHORT_TTL_MS } from "./service.js";
 
 export function testLocks({ url }: Service): void {
   test("await using releases the lock when the block throws", async () => {
@@ -42,10 +42,10 @@ export function testLocks({ url }: Service): void {
   test("a held lock is renewed beyond its TTL", async () => {
     await using client = new Client({ url });
     const start = performance.now();
-    await using lease = await client.lock("long", { ttlMs: 10_000 });
+    await using lease = await client.lock("long", { ttlMs: SHORT_TTL_MS });
     await eventually("the first TTL has elapsed", () => {
       lease.check();
-      return performance.now() > start + 11_000;
+      return performance.now() > start + SHORT_TTL_MS + 1_000;
     });
     assert.equal((await client.locks.get("long")).holders[0]?.fencingToken, lease.fencingToken);
   });

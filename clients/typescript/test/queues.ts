@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, LeaseLost, NotFound } from "lockservice";
 import { loseLease, recorder } from "./fakes.js";
-import { eventually, type Service } from "./service.js";
+import { eventually, type Service, SHORT_TTL_MS } from "./service.js";
 
 export function testQueues({ url }: Service): void {
   const client = new Client({ url });
@@ -105,11 +105,11 @@ export function testQueues({ url }: Service): void {
     await client.queues.consume(
       "slow",
       async (_, lease) => {
-        await sleep(11_000);
+        await sleep(SHORT_TTL_MS + 1_000);
         lease.check();
         stop.abort();
       },
-      { signal: stop.signal, leaseMs: 10_000, onError: (error) => errors.push(error) },
+      { signal: stop.signal, leaseMs: SHORT_TTL_MS, onError: (error) => errors.push(error) },
     );
     assert.deepEqual(errors, []);
     const { ready, leased } = await client.queues.get("slow");

@@ -10,6 +10,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 /** Generous, because other tests may be competing for the CPU. */
 const TIMEOUT_MS = 90_000;
 
+/** For tests that wait for a renewal. The renewal is due after 5 s and the lease is lost after 12 s, so a stall may last 7 s. */
+export const SHORT_TTL_MS = 15_000;
+
 /** Waits for a condition. */
 export async function eventually(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
   for (const end = Date.now() + TIMEOUT_MS; !(await condition()); await sleep(20)) {

@@ -107,7 +107,7 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <returns>The response if the call has taken effect; null if it has not, or if the service is unavailable.</returns>
     internal async Task<CallResult?> TryWithdrawAsync(Call call)
     {
-        using var limit = new CancellationTokenSource(s_withdrawalTime);
+        using var limit = new CancellationTokenSource(s_withdrawalTime, _clock);
         try
         {
             CallResult result = await SendAsync(call with { Wait = TimeSpan.Zero }, limit.Token).ConfigureAwait(false);

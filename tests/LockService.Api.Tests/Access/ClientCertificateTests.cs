@@ -27,7 +27,6 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         _service = await InProcessService.StartOnAsync(
             "",
             [
-                "--LockService:StoreDeadlineMs=20000",
                 $"--LockService:KeyFile={PathOf("present/keys.json")}",
                 $"--LockService:ClientAuthorityFile={PathOf("authority.crt")}",
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",

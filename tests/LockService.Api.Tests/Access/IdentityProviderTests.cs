@@ -59,12 +59,12 @@ public sealed class IdentityProviderTests : IAsyncLifetime
         using var stranger = new TokenIssuer("k9");
         await using ServiceProcess service = await StartAsync();
         await AcceptedAsync(service, _first);
-        (await ReadAsync(service, stranger)).ExpectProblem(401, "unauthenticated");
+        await RejectedAsync(service, stranger);
 
         _keySet = _second.KeySet;
 
         await AcceptedAsync(service, _second);
-        (await ReadAsync(service, _first)).ExpectProblem(401, "unauthenticated");
+        await RejectedAsync(service, _first);
     }
 
     [Fact]
@@ -125,6 +125,16 @@ public sealed class IdentityProviderTests : IAsyncLifetime
 
     private static Task AcceptedAsync(ServiceProcess service, TokenIssuer issuer) =>
         Eventually.TrueAsync("the token is accepted", async () => (await ReadAsync(service, issuer)).Status == HttpStatusCode.OK);
+
+    /// <summary>A token with an unknown key gets 503 while a fetch of the provider's keys takes longer than 2.5 s.</summary>
+    private static async Task RejectedAsync(ServiceProcess service, TokenIssuer issuer)
+    {
+        Answer answer = null!;
+        await Eventually.TrueAsync("the provider's keys are fetched", async () =>
+            (answer = await ReadAsync(service, issuer)).Status != HttpStatusCode.ServiceUnavailable
+        );
+        answer.ExpectProblem(401, "unauthenticated");
+    }
 
     private Task<ServiceProcess> StartAsync() =>
         ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, "", Environment, SettingsFor(_address));

@@ -34,7 +34,6 @@ public class KeyedService : IAsyncLifetime
         string[] arguments =
         [
             $"--LockService:DataDirectory={PathOf("data")}",
-            "--LockService:StoreDeadlineMs=20000",
             $"--LockService:KeyFile={KeyFile}",
             $"--LockService:TokenKeyFile={PathOf("issuer.json")}",
             $"--LockService:TokenIssuer={TokenIssuer.Name}",

@@ -24,7 +24,6 @@ public sealed class BaselineTests : IDisposable
     [
         "--LockService:Bridges=bridged*=kazoo:/app/locks",
         "--LockService:PrincipalSharePercent=50",
-        "--LockService:StoreDeadlineMs=20000",
     ];
 
     private static readonly JsonSerializerOptions s_json = new(JsonSerializerDefaults.Web)
@@ -145,7 +144,7 @@ public sealed class BaselineTests : IDisposable
     }
 
     private static Task<ServiceProcess> StartWithSmallPagesAsync(TestServer server) =>
-        ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, server.ConnectString, ["TEST_PAGE_ENTRIES=2"], s_settings);
+        ServiceProcess.StartPatientAsync(server.ConnectString, ["TEST_PAGE_ENTRIES=2"], s_settings);
 
     private static async Task<string> IdOfAsync(ServiceProcess instance) =>
         (await new Caller(instance.Http).GetAsync("/v1/status")).Text("instanceId");

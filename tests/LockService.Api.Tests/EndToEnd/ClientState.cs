@@ -10,7 +10,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// <param name="message">The lease of the message <c>first</c>; <c>second</c> and <c>third</c> wait in the queue.</param>
 internal sealed class ClientState(string lease, long token, string tag, string message)
 {
-    private const string LongLease = "\"ttlMs\":60000";
+    private const string LongLease = "\"ttlMs\":600000";
 
     /// <summary>The fencing token of the lock.</summary>
     internal long Token => token;
@@ -67,7 +67,7 @@ internal sealed class ClientState(string lease, long token, string tag, string m
         (
             await caller.PostAsync("/v1/queues/mail/enqueue", """{"messages":[{"body":"first"},{"body":"second"},{"body":"third"}]}""")
         ).Expect(201);
-        Answer first = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":60000}""")).Expect(200);
+        Answer first = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":600000}""")).Expect(200);
         return (string)first.Json["messages"]![0]!["leaseId"]!;
     }
 }

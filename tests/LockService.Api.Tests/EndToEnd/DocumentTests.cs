@@ -12,11 +12,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// </summary>
 [Trait("Category", "Integration")]
 public sealed class DocumentTests()
-    : InProcessClusterTests(
-        1,
-        "--LockService:StoreDeadlineMs=20000",
-        "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks"
-    )
+    : InProcessClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks")
 {
     private const string End = "--end-of-answer--";
 

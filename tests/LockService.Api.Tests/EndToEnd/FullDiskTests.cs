@@ -68,11 +68,10 @@ public sealed class FullDiskTests : IAsyncLifetime
 
     private async Task<ServiceProcess> StartAsync()
     {
-        ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        ServiceProcess service = await ServiceProcess.StartPatientAsync(
             "",
             _disk.Wrapper,
-            [$"--LockService:DataDirectory={_disk.Path}/data", "--LockService:StoreDeadlineMs=20000"]
+            [$"--LockService:DataDirectory={_disk.Path}/data"]
         );
         await service.ReadyAsync();
         return service;

@@ -7,7 +7,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// The guarantees of <c>examples/hold-lock.sh</c>. Both platforms run in one test, because most of the time is spent waiting for leases.
 /// </summary>
 [Trait("Category", "Integration")]
-public sealed class HoldLockTests() : InProcessClusterTests(1, "--LockService:StoreDeadlineMs=20000"), IDisposable
+public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-examples-").FullName;
 

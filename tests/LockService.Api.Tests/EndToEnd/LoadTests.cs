@@ -5,7 +5,7 @@ namespace LockService.Api.Tests.EndToEnd;
 
 /// <summary>Small cases of <see cref="FullLoadTests"/>.</summary>
 [Trait("Category", "Integration")]
-public sealed class LoadTests() : InProcessClusterTests(2, "--LockService:StoreDeadlineMs=20000")
+public sealed class LoadTests() : InProcessClusterTests(2)
 {
     private LoadScenarios<InProcessService> Load => new(Cluster);
 
@@ -21,7 +21,7 @@ public sealed class LoadTests() : InProcessClusterTests(2, "--LockService:StoreD
 
 /// <summary>Many clients on two service processes, with the default store deadline and a short session timeout.</summary>
 [Trait("Category", "Long")]
-public sealed class FullLoadTests() : ClusterTests(2, "--LockService:SessionTimeoutMs=4000")
+public sealed class FullLoadTests() : ClusterTests(2, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=2500")
 {
     private LoadScenarios<ServiceProcess> Load => new(Cluster);
 

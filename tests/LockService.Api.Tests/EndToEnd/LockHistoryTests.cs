@@ -10,8 +10,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// the random choices of an earlier run.
 /// </summary>
 [Trait("Category", "Integration")]
-public sealed class LockHistoryTests(ITestOutputHelper output)
-    : ClusterTests(3, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=10000")
+public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3, "--LockService:StoreDeadlineMs=10000")
 {
     private const string Parent = "/lockservice/locks";
 

@@ -49,11 +49,11 @@ public sealed class MigrationTests : IDisposable
 
     private static async Task<ClientState> WhileServingAsync(string zooKeeper, string data, Func<ServiceProcess, Task<ClientState>> call)
     {
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync(
             zooKeeper,
             $"--LockService:DataDirectory={data}",
-            "--LockService:StoreDeadlineMs=20000"
+            // The idempotency record of the first start must outlast all later starts.
+            "--LockService:IdempotencyRetentionMs=3600000"
         );
         await service.ReadyAsync();
         ClientState belongings = await call(service);

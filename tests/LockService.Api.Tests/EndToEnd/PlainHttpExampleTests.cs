@@ -14,10 +14,8 @@ namespace LockService.Api.Tests.EndToEnd;
 /// test runs both languages concurrently, because most of the time is spent waiting for leases.
 /// </summary>
 [Trait("Category", "Integration")]
-public sealed class PlainHttpExampleTests() : InProcessClusterTests(1, PatientStore)
+public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
 {
-    private const string PatientStore = "--LockService:StoreDeadlineMs=20000";
-
     /// <summary>At one step a second, a job of this length needs renewals.</summary>
     private const int StepsBeyondTtl = 31;
 
@@ -30,11 +28,7 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1, PatientSt
     [Fact]
     public async Task Holder_and_waiter_finish_in_turn_although_their_instance_is_killed()
     {
-        await using ServiceProcess doomed = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            Cluster.ZooKeeper.ConnectString,
-            PatientStore
-        );
+        await using ServiceProcess doomed = await ServiceProcess.StartPatientAsync(Cluster.ZooKeeper.ConnectString);
         await doomed.ReadyAsync();
         using var balancer = new Link(doomed.Address.Port);
         var killed = new TaskCompletionSource();

@@ -78,11 +78,7 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         string path = $"/v1/locks/{_name}/acquire";
         const string Body = """{"waitMs":120000}""";
         string held = (await Cluster.Two.PostAsync(path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
-        await using ServiceProcess stopping = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            Cluster.ZooKeeper.ConnectString,
-            "--LockService:StoreDeadlineMs=20000"
-        );
+        await using ServiceProcess stopping = await ServiceProcess.StartPatientAsync(Cluster.ZooKeeper.ConnectString);
         await stopping.ReadyAsync();
         Task<Answer> cut = new Caller(stopping.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
         string original = await WaitForWaitersAsync("locks", 1);
@@ -109,11 +105,7 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         string path = $"/v1/locks/{_name}/acquire";
         const string Body = """{"waitMs":120000}""";
         string held = (await Cluster.Two.PostAsync(path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
-        await using ServiceProcess frozen = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            Cluster.ZooKeeper.ConnectString,
-            "--LockService:StoreDeadlineMs=20000"
-        );
+        await using ServiceProcess frozen = await ServiceProcess.StartPatientAsync(Cluster.ZooKeeper.ConnectString);
         await frozen.ReadyAsync();
         using var impatient = new HttpClient { BaseAddress = frozen.Address, Timeout = TimeSpan.FromSeconds(10) };
         Task<Answer> silent = new Caller(impatient).PostAsync(path, Body, ("Idempotency-Key", "k"));

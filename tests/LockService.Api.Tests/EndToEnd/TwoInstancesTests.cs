@@ -6,7 +6,7 @@ namespace LockService.Api.Tests.EndToEnd;
 
 /// <summary>Two service processes on one ZooKeeper, including the crash of one of them.</summary>
 [Trait("Category", "Integration")]
-public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=20000")
+public sealed class TwoInstancesTests() : ClusterTests(2)
 {
     [Fact]
     public async Task Lease_from_one_instance_is_renewed_and_released_on_the_other()
@@ -27,8 +27,8 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
     [Fact]
     public async Task Killed_instance_keeps_its_leases_and_loses_its_waiters_within_the_session_timeout()
     {
-        string kept = (await Cluster.One.PostAsync("/v1/locks/kept/acquire", new { ttlMs = 60_000 })).Text("leaseId");
-        string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Text("leaseId");
+        string kept = (await Cluster.One.PostAsync("/v1/locks/kept/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
+        string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
         Task<Answer> dying = Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
         await QueueIsAsync("contended", 1);
         Task<Answer> surviving = Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
@@ -40,7 +40,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
         Assert.Equal(HttpStatusCode.OK, (await Cluster.Two.PostAsync("/v1/locks/kept/renew", new { leaseId = kept })).Status);
         await QueueIsAsync("contended", 1);
         Assert.False(surviving.IsCompleted, "the waiter took the lock from its holder");
-        await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held });
+        (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Expect(204);
         Answer served = await Eventually.CompletesAsync("the next waiter elsewhere is served", surviving);
         Assert.Equal(HttpStatusCode.OK, served.Status);
     }
@@ -48,7 +48,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
     [Fact]
     public async Task Lease_of_a_killed_instance_expires_even_without_waiters()
     {
-        await Cluster.One.PostAsync("/v1/locks/orphan/acquire", new { ttlMs = 2_000 });
+        (await Cluster.One.PostAsync("/v1/locks/orphan/acquire", new { ttlMs = 10_000 })).Expect(200);
         await Cluster.One.KillAsync();
 
         await using var observer = new LockService.ZooKeeper.ZooKeeperClient(
@@ -67,7 +67,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
     [Fact]
     public async Task Stopped_instance_responds_to_its_waiters_and_exits_cleanly()
     {
-        string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Text("leaseId");
+        string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
         Task<Answer>[] waiting =
         [
             .. Enumerable.Range(0, 50).Select(_ => Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 })),

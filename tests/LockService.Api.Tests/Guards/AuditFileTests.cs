@@ -20,8 +20,7 @@ public sealed class AuditFileTests : IDisposable
         await using InProcessService service = await InProcessService.StartOnAsync(
             "",
             "--Logging:LogLevel:Default=Warning",
-            "--LockService:LogFormat=text",
-            "--LockService:StoreDeadlineMs=20000"
+            "--LockService:LogFormat=text"
         );
 
         (await service.Caller.PostAsync("/v1/locks/audited/acquire")).Expect(200);

@@ -21,9 +21,8 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
         string field
     )
     {
-        string name = $"twice-{kind}";
+        (string name, Answer first) = await AcquireShortLeaseAsync(kind, acquire, $$"""{{{field}}:"a","ttlMs":1000}""");
         string path = $"/v1/{kind}s/{name}";
-        Answer first = (await Caller.PostAsync($"{path}/{acquire}", $$"""{{{field}}:"a","ttlMs":1000}""")).Expect(200);
         Answer second = (await Caller.PostAsync($"{path}/{acquire}", $$"""{{{field}}:"b","ttlMs":600000,"waitMs":60000}""")).Expect(200);
         await HistoryAsync(name, 3);
 
@@ -105,6 +104,29 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
     private static long TokenOf(Answer grant) => (long)grant.Json["fencingToken"]!;
 
     private static string SentenceOf(JsonNode line) => HoldTime().Replace((string)line["Message"]!, "after a while");
+
+    /// <summary>
+    /// Acquires a lease whose grant is the first line of its history. If the machine stalls, a short lease can expire before it is returned
+    /// (503 or 504) or before its grant is logged. The next attempt then uses a new name.
+    /// </summary>
+    private async Task<(string Name, Answer Grant)> AcquireShortLeaseAsync(string kind, string acquire, string body)
+    {
+        string name = "";
+        Answer grant = null!;
+        await Eventually.TrueAsync("a short lease is granted and logged before it expires", async () =>
+        {
+            name = $"short-{Guid.NewGuid():n}";
+            grant = await Caller.PostAsync($"/v1/{kind}s/{name}/{acquire}", body);
+            if ((int)grant.Status is 503 or 504)
+            {
+                return false;
+            }
+
+            grant.Expect(200);
+            return (string?)(await HistoryAsync(name, 1))[0]["State"]!["Event"] == "granted";
+        });
+        return (name, grant);
+    }
 
     /// <summary>Waits for this many lines with the name, and returns all such lines.</summary>
     private async Task<JsonNode[]> HistoryAsync(string name, int count)

@@ -13,7 +13,9 @@ public sealed class AuditTests
         // Without a file the audit log goes to standard output, where the default log level must not turn it off.
         await using StandaloneService service = await StandaloneService.StartAsync(["Logging__LogLevel__Default=Warning"], []);
         Caller caller = service.Caller;
-        string lease = (await caller.PostAsync("/v1/locks/report/acquire", """{"metadata":{"hidden":"in-the-body"}}""")).Text("leaseId");
+        string lease = (await caller.PostAsync("/v1/locks/report/acquire", """{"metadata":{"hidden":"in-the-body"}}"""))
+            .Expect(200)
+            .Text("leaseId");
         (await caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""")).Expect(200);
         (await caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await caller.PostAsync("/v1/counters/hits/increment")).Expect(200);
@@ -68,7 +70,7 @@ public sealed class AuditTests
     public async Task Reads_and_renewals_are_logged_if_enabled()
     {
         await using InProcessService service = await InProcessService.StartAsync("AuditReads=true");
-        string lease = (await service.Caller.PostAsync("/v1/locks/report/acquire")).Text("leaseId");
+        string lease = (await service.Caller.PostAsync("/v1/locks/report/acquire")).Expect(200).Text("leaseId");
         (await service.Caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);
         (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);

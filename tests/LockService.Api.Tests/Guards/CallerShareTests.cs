@@ -42,7 +42,12 @@ public sealed class CallerShareTests
         (await AcquireAsync(caller, s_bob, 1)).ExpectProblem(409, "lock-held");
         (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/a", null)).Expect(204);
         (await await Task.WhenAny(waiting)).Expect(200);
-        (await AcquireAsync(caller, s_alice, 1)).ExpectProblem(409, "lock-held");
+        // A request returns its share of the quota only after its response has been sent.
+        Answer next = null!;
+        await Eventually.TrueAsync("the client may wait again", async () =>
+            (next = await AcquireAsync(caller, s_alice, 1)).Status != HttpStatusCode.TooManyRequests
+        );
+        next.ExpectProblem(409, "lock-held");
     }
 
     [Fact]

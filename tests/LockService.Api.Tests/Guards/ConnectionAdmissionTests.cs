@@ -121,7 +121,7 @@ public sealed class ConnectionAdmissionTests
             (await new Caller(busy[i]).GetAsync("/v1/status")).Expect(200);
         }
 
-        string lease = (await new Caller(busy[0]).PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Text("leaseId");
+        string lease = (await new Caller(busy[0]).PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
 
         Answer refused = await service.Caller.GetAsync("/v1/status");
 

@@ -14,7 +14,6 @@ public sealed class ForwardedAddressTests
         await using var service = new ServiceFactory(host =>
             host.UseSetting("urls", "http://127.0.0.1:0")
                 .UseSetting("LockService:Store", "memory")
-                .UseSetting("LockService:StoreDeadlineMs", "20000")
                 .ConfigureAppConfiguration(configuration => configuration.AddInMemoryCollection([new("ForwardedHeaders_Enabled", "true")]))
         );
         service.UseKestrel();

@@ -18,9 +18,9 @@ public sealed class LoadShedderTests
         await using InProcessService service = await StartAsync("", TimeSpan.Zero);
         await service.ReadyAsync();
         Caller caller = service.Caller;
-        string lease = (await caller.PostAsync("/v1/locks/held/acquire", """{"ttlMs":600000}""")).Text("leaseId");
+        string lease = (await caller.PostAsync("/v1/locks/held/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
         (await caller.PostAsync("/v1/queues/jobs/enqueue", """{"body":1}""")).Expect(201);
-        string delivery = (string)(await caller.PostAsync("/v1/queues/jobs/dequeue")).Json["messages"]![0]!["leaseId"]!;
+        string delivery = (string)(await caller.PostAsync("/v1/queues/jobs/dequeue")).Expect(200).Json["messages"]![0]!["leaseId"]!;
         FairLimiterSlot[] slots = await OccupyAsync(service, LoadShedder.Slots);
 
         Answer rejected = await caller.PostAsync("/v1/counters/hits/increment");
@@ -80,7 +80,7 @@ public sealed class LoadShedderTests
     }
 
     private static Task<InProcessService> StartAsync(string zooKeeper, TimeSpan queueTime) =>
-        InProcessService.StartOnAsync(zooKeeper, ["--LockService:StoreDeadlineMs=20000"], secure: null, services =>
+        InProcessService.StartOnAsync(zooKeeper, [], secure: null, services =>
             services.AddSingleton(provider => new LoadShedder(provider.GetRequiredService<Coordination>(), queueTime))
         );
 

@@ -24,15 +24,10 @@ internal sealed class StandaloneService : IAsyncDisposable
     internal static async Task<StandaloneService> StartAsync(string[] environment, string[] settings)
     {
         var service = new StandaloneService();
-        service.Process = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        service.Process = await ServiceProcess.StartPatientAsync(
             "",
             environment,
-            [
-                $"--LockService:DataDirectory={service._data.FullName}",
-                "--LockService:StoreDeadlineMs=20000",
-                .. settings.Select(setting => $"--LockService:{setting}"),
-            ]
+            [$"--LockService:DataDirectory={service._data.FullName}", .. settings.Select(setting => $"--LockService:{setting}")]
         );
         await service.Process.ReadyAsync();
         return service;

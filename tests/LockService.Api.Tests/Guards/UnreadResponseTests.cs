@@ -22,11 +22,8 @@ public sealed class UnreadResponseTests
     public async Task Client_that_does_not_read_is_rejected_before_any_effect_and_eventually_disconnected()
     {
         var clock = new FakeTimeProvider();
-        await using InProcessService service = await InProcessService.StartOnAsync(
-            "",
-            ["--LockService:StoreDeadlineMs=20000"],
-            secure: null,
-            services => services.AddSingleton(_ => new UnreadResponses(8 << 20, clock, NullLogger<UnreadResponses>.Instance))
+        await using InProcessService service = await InProcessService.StartOnAsync("", [], secure: null, services =>
+            services.AddSingleton(_ => new UnreadResponses(8 << 20, clock, NullLogger<UnreadResponses>.Instance))
         );
         await EnqueueAsync(service.Caller);
         List<TcpClient> silent = [];

@@ -16,13 +16,11 @@ public sealed class BlockedOutputTests : IDisposable
     {
         // Redirect the output to a pipe that is never read.
         string[] unread = ["sh", "-c", """mkfifo "$0" && exec "$@" 1<>"$0" """, Path.Combine(_directory.FullName, "output")];
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync(
             "",
             unread,
             [
                 $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}",
-                "--LockService:StoreDeadlineMs=20000",
                 "--Logging:LogLevel:Default=Debug",
                 "--Logging:LogLevel:Microsoft.AspNetCore=Debug",
             ]

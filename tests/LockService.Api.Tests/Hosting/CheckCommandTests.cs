@@ -195,7 +195,7 @@ public sealed class CheckCommandTests : IDisposable
     private static Task<ServiceCommand> CheckAsync(string[] environment, params string[] settings) =>
         ServiceCommand.RunAsync(
             environment,
-            ["check", "--LockService:StoreDeadlineMs=20000", .. settings.Select(setting => $"--LockService:{setting}")]
+            ["check", .. TestSettings.Arguments([$"StoreDeadlineMs={TestService.PatientStoreDeadlineMs}", .. settings])]
         );
 
     private static void Says(ServiceCommand check, int exitCode, params string[] lines)

@@ -61,6 +61,7 @@ public sealed class DataDirectoryTests : IDisposable
             [$"--LockService:DataDirectory={disk.Path}/data"]
         );
 
+        await Eventually.TrueAsync("the warning is logged", () => service.Log.Contains("will be lost", StringComparison.Ordinal));
         string line = Assert.Single(service.Log.Split('\n'), line => line.Contains("will be lost", StringComparison.Ordinal));
 
         Assert.Contains("\"LogLevel\":\"Warning\"", line, StringComparison.Ordinal);

@@ -41,8 +41,10 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
     public async Task Stable_routes_renew_and_release_leases_that_disabled_features_use()
     {
         await using InProcessService service = await StartAsync("all");
-        string member = (await fixture.Caller.PostAsync($"/v1/groups/{_name}/join", """{"member":"m","ttlMs":600000}""")).Text("leaseId");
-        string holder = (await service.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":600000}""")).Text("leaseId");
+        string member = (await fixture.Caller.PostAsync($"/v1/groups/{_name}/join", """{"member":"m","ttlMs":600000}"""))
+            .Expect(200)
+            .Text("leaseId");
+        string holder = (await service.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}?leaseId={holder}", "1")).Expect(201);
         string leases = $$"""{"leaseIds":["{{member}}","{{holder}}"]}""";
 
@@ -95,11 +97,7 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
     private async Task<InProcessService> StartAsync(string disabled)
     {
         StoreOptions store = fixture.Service.Services.GetOptions<StoreOptions>();
-        InProcessService service = await InProcessService.StartOnAsync(
-            store.ZooKeeper!,
-            "--LockService:StoreDeadlineMs=20000",
-            $"--LockService:DisabledFeatures={disabled}"
-        );
+        InProcessService service = await InProcessService.StartOnAsync(store.ZooKeeper!, $"--LockService:DisabledFeatures={disabled}");
         await service.ReadyAsync();
         return service;
     }

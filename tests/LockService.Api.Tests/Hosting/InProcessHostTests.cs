@@ -97,13 +97,7 @@ public sealed class InProcessHostTests : IDisposable
     }
 
     private static ServiceFactory NewFactory(Action<IWebHostBuilder> configure) =>
-        new(host =>
-            configure(
-                host.UseSetting("urls", "http://127.0.0.1:0")
-                    .UseSetting("LockService:StoreDeadlineMs", "20000")
-                    .UseSetting("Logging:LogLevel:Default", "Warning")
-            )
-        );
+        new(host => configure(host.UseSetting("urls", "http://127.0.0.1:0").UseSetting("Logging:LogLevel:Default", "Warning")));
 
     private static async Task<Caller> ConnectAsync(ServiceFactory factory)
     {

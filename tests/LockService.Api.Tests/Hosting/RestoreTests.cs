@@ -42,7 +42,7 @@ public sealed class RestoreTests : IDisposable
         using EmbeddedServer old = Open(original);
         await using InProcessService before = await StartAsync(old);
         var caller = new Caller(before.Http);
-        await caller.SendAsync(HttpMethod.Put, "/v1/semaphores/pool", """{"limit":1}""");
+        Assert.InRange((int)(await caller.SendAsync(HttpMethod.Put, "/v1/semaphores/pool", """{"limit":1}""")).Status, 200, 204);
         Answer[] grants = await AcquireAllAsync();
         (await caller.PostAsync("/v1/groups/team/join", """{"member":"worker","ttlMs":600000}""")).Expect(200);
         (await caller.PostAsync("/v1/queues/mail/enqueue", """{"body":1}""")).Expect(201);
@@ -88,8 +88,7 @@ public sealed class RestoreTests : IDisposable
     private static EmbeddedServer Open(string directory) =>
         new(new() { Directory = directory, Port = 0 }, TimeProvider.System, NullLogger<EmbeddedServer>.Instance);
 
-    private static Task<InProcessService> StartAsync(EmbeddedServer store) =>
-        InProcessService.StartOnAsync($"127.0.0.1:{store.Port}", "--LockService:StoreDeadlineMs=20000");
+    private static Task<InProcessService> StartAsync(EmbeddedServer store) => InProcessService.StartOnAsync($"127.0.0.1:{store.Port}");
 
     private string BackUpAndRestore(string original, bool keepsLeases)
     {

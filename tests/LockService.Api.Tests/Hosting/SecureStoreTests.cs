@@ -105,7 +105,6 @@ public sealed class SecureStoreTests : IAsyncLifetime
         InProcessService.StartOnAsync(
             $"localhost:{_front.Port}{chroot}",
             [
-                "--LockService:StoreDeadlineMs=20000",
                 "--LockService:ZooKeeperTls=true",
                 $"--LockService:ZooKeeperAuthorityFile={PathOf("ca.pem")}",
                 $"--LockService:ZooKeeperCertificateFile={PathOf("own.pem")}",

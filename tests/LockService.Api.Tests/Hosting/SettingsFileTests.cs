@@ -22,7 +22,6 @@ public sealed class SettingsFileTests : IDisposable
         await using InProcessService service = await InProcessService.StartOnAsync(
             store.ConnectString,
             $"--LockService:SettingsFile={_file}",
-            "--LockService:StoreDeadlineMs=20000",
             "--LockService:MaxWaiters=100"
         );
         await service.ReadyAsync();

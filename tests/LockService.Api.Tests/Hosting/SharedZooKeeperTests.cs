@@ -118,14 +118,7 @@ public sealed class SharedZooKeeperTests(SharedZooKeeperTests.Server zooKeeper) 
 
     private Task<InProcessService> StartAsync(string chroot, string password, params string[] settings)
     {
-        string[] all =
-        [
-            "StoreDeadlineMs=20000",
-            "ZooKeeperDigestUser=locks",
-            $"ZooKeeperDigestPassword={password}",
-            "ZooKeeperPasswordsInClear=true",
-            .. settings,
-        ];
+        string[] all = ["ZooKeeperDigestUser=locks", $"ZooKeeperDigestPassword={password}", "ZooKeeperPasswordsInClear=true", .. settings];
         return InProcessService.StartOnAsync(
             zooKeeper.Process.ConnectString + chroot,
             [.. all.Select(setting => $"--LockService:{setting}")]

@@ -1,6 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using LockService.Api.Hosting;
 using LockService.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
@@ -12,35 +16,46 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     [Fact]
     public async Task Readiness_fails_before_the_service_stops_responding()
     {
-        (await Caller.PostAsync("/v1/locks/held/acquire")).Expect(200);
-        // Warm up first: on a busy machine, JIT compilation for the first request of each kind can outlast the drain delay.
+        var clock = new FakeTimeProvider();
+        InProcessService service = await StartWithDrainClockAsync(clock);
+        await service.ReadyAsync();
+        // Disposing of the service begins its shutdown, but also disposes of its own client.
+        using var http = new HttpClient { BaseAddress = service.Address };
+        var caller = new Caller(http);
+        (await caller.PostAsync("/v1/locks/held/acquire")).Expect(200);
         await UseAsync("before");
-        await Cluster.One.TerminateAsync();
+        Task stopped = service.DisposeAsync().AsTask();
 
-        await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
-        Answer ready = await Caller.GetAsync("/readyz");
+        await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await caller.GetAsync("/readyz")).Status == 503);
+        Answer ready = await caller.GetAsync("/readyz");
         ready.ExpectProblem(503, "draining");
         Assert.Equal("1", ready.Headers["Retry-After"]);
-        (await Caller.GetAsync("/healthz")).ExpectProblem(503, "draining");
-        (await Caller.GetAsync("/livez")).Expect(200);
+        (await caller.GetAsync("/healthz")).ExpectProblem(503, "draining");
+        (await caller.GetAsync("/livez")).Expect(200);
 
         // During the drain delay, requests that do not have to wait are still served.
         Assert.Equal("close", (await UseAsync("after")).Headers["Connection"]);
-        (await Caller.PostAsync("/v1/locks/held/acquire", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
-        (await Caller.PostAsync("/v1/queues/after/dequeue", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
+        (await caller.PostAsync("/v1/locks/held/acquire", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
+        (await caller.PostAsync("/v1/queues/after/dequeue", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
+
+        await Eventually.TrueAsync("the service stops after the drain delay", () =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(3));
+            return stopped.IsCompleted;
+        });
+        await stopped;
 
         async Task<Answer> UseAsync(string name)
         {
-            Answer lease = (await Caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""")).Expect(200);
-            (await Caller.PostAsync($"/v1/locks/{name}/release", $$"""{"leaseId":"{{lease.Json["leaseId"]}}"}""")).Expect(204);
-            (await Caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
-            (await Caller.PostAsync($"/v1/counters/{name}/increment")).Expect(200);
-            (await Caller.PostAsync($"/v1/queues/{name}/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
-            Assert.Single(
-                (await Caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""")).Expect(200).Json["messages"]!.AsArray()
-            );
-            Assert.Empty((await Caller.PostAsync($"/v1/queues/{name}/dequeue")).Expect(200).Json["messages"]!.AsArray());
-            (await Caller.PostAsync($"/v1/groups/{name}/join", """{"member":"a"}""")).Expect(200);
+            Answer lease = (await caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""")).Expect(200);
+            (await caller.PostAsync($"/v1/locks/{name}/release", $$"""{"leaseId":"{{lease.Json["leaseId"]}}"}""")).Expect(204);
+            (await caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
+            (await caller.PostAsync($"/v1/counters/{name}/increment")).Expect(200);
+            (await caller.PostAsync($"/v1/queues/{name}/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
+            Answer dequeued = await caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""");
+            Assert.Single(dequeued.Expect(200).Json["messages"]!.AsArray());
+            Assert.Empty((await caller.PostAsync($"/v1/queues/{name}/dequeue")).Expect(200).Json["messages"]!.AsArray());
+            (await caller.PostAsync($"/v1/groups/{name}/join", """{"member":"a"}""")).Expect(200);
             return lease;
         }
     }
@@ -136,4 +151,15 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     }
 
     private protected override async Task<TestServer> StartZooKeeperAsync() => await ZooKeeperServer.StartNewAsync();
+
+    /// <summary>Starts an instance whose drain delay lasts until the test advances the clock by 3 s.</summary>
+    private Task<InProcessService> StartWithDrainClockAsync(TimeProvider clock) =>
+        InProcessService.StartOnAsync(Cluster.ZooKeeper.ConnectString, ["--LockService:DrainDelayMs=3000"], secure: null, services =>
+        {
+            int index = services.IndexOf(services.Single(service => service.ImplementationType == typeof(GracefulShutdown)));
+            services[index] = ServiceDescriptor.Singleton<IHostedService>(provider =>
+                ActivatorUtilities.CreateInstance<GracefulShutdown>(provider, clock)
+            );
+            services.PostConfigure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
+        });
 }

@@ -38,13 +38,11 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     {
         using X509Certificate2 server = _authority.IssueServer();
         CertificateAuthority.WritePem(server, PathOf("server.crt"), PathOf("server.key"));
-        _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        _service = await ServiceProcess.StartPatientAsync(
             "",
             [],
             [
                 $"--LockService:DataDirectory={PathOf("data")}",
-                "--LockService:StoreDeadlineMs=20000",
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
             ],
@@ -65,8 +63,8 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     public async Task Waiters_of_a_vanished_host_are_removed_on_every_transport()
     {
         const string Wait = """{"waitMs":600000}""";
-        string lease = (await Caller.PostAsync("/v1/locks/report/acquire", """{"ttlMs":600000}""")).Text("leaseId");
-        string other = (await Caller.PostAsync("/v1/locks/other/acquire", """{"ttlMs":600000}""")).Text("leaseId");
+        string lease = (await Caller.PostAsync("/v1/locks/report/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
+        string other = (await Caller.PostAsync("/v1/locks/other/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
         await (await ConnectAsync(_service.Address)).SendAsync("POST /v1/locks/report/acquire", Wait);
         await (await ConnectAsync(_secure)).SendAsync("POST /v1/locks/report/acquire", Wait);
         await (await ConnectAsync(_service.Address)).SendAsync("GET /v1/locks/report/events");

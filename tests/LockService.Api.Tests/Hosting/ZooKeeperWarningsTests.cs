@@ -8,6 +8,7 @@ using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
@@ -59,7 +60,7 @@ public sealed class ZooKeeperWarningsTests
             tls,
             expectedMegabytes: 512,
             Task.CompletedTask,
-            TimeProvider.System,
+            new FakeTimeProvider(),
             log
         );
 
@@ -89,7 +90,7 @@ public sealed class ZooKeeperWarningsTests
             tls: null,
             expectedMegabytes: 512,
             Task.CompletedTask,
-            TimeProvider.System,
+            new FakeTimeProvider(),
             log
         );
 

@@ -19,7 +19,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lock_list_has_the_documented_fields()
     {
-        Answer granted = await AcquireAsync("""{"owner":"me","metadata":{"job":"42"}}""");
+        Answer granted = (await AcquireAsync("""{"owner":"me","metadata":{"job":"42"}}""")).Expect(200);
         await fixture.Caller.PostAsync($"{Lock}.2/acquire");
 
         Answer page = await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}&limit=1");
@@ -51,7 +51,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Holder_is_verified_by_token_or_lease_id()
     {
-        Answer granted = await AcquireAsync();
+        Answer granted = (await AcquireAsync()).Expect(200);
 
         Answer byToken = await VerifyAsync($$"""{"fencingToken":{{granted.Number("fencingToken")}}}""");
         Answer byLease = await VerifyAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
@@ -81,7 +81,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_lookup_returns_the_documented_fields_until_the_lease_ends()
     {
-        Answer granted = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"me","metadata":{"job":"42"}}""");
+        Answer granted = (await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"me","metadata":{"job":"42"}}""")).Expect(200);
         string path = $"/v1/leases/{granted.Text("leaseId")}";
 
         Answer lease = await fixture.Caller.GetAsync(path);
@@ -127,7 +127,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_ids_are_not_logged()
     {
-        Answer granted = await AcquireAsync();
+        Answer granted = (await AcquireAsync()).Expect(200);
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}");
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}/none");
 
@@ -153,7 +153,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_with_the_current_lease_id_returns_the_same_lease()
     {
-        Answer granted = await AcquireAsync("""{"owner":"me"}""");
+        Answer granted = (await AcquireAsync("""{"owner":"me"}""")).Expect(200);
         string lease = granted.Text("leaseId");
 
         Answer again = await AcquireAsync($$"""{"leaseId":"{{lease}}","ttlMs":60000}""");
@@ -172,12 +172,12 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Ttl_is_capped_by_the_maximum_hold_time()
     {
-        Answer granted = await AcquireAsync("""{"ttlMs":30000,"maxHoldMs":5000}""");
+        Answer granted = (await AcquireAsync("""{"ttlMs":90000,"maxHoldMs":50000}""")).Expect(200);
 
         Answer renewed = await fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""");
 
-        Assert.Equal(5_000, granted.Expect(200).Number("ttlMs"));
-        Assert.InRange(renewed.Expect(200).Number("ttlMs"), 1, 5_000);
+        Assert.Equal(50_000, granted.Number("ttlMs"));
+        Assert.InRange(renewed.Expect(200).Number("ttlMs"), 1, 50_000);
     }
 
     [Fact]

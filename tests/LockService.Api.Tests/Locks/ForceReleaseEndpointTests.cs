@@ -13,7 +13,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Revoked_holder_gets_lease_lost_and_the_caller_and_reason_are_logged()
     {
-        Answer granted = await AcquireAsync("""{"owner":"billing-7"}""");
+        Answer granted = (await AcquireAsync("""{"owner":"billing-7"}""")).Expect(200);
 
         Answer revoked = await ForceReleaseAsync("?reason=stuck%20since%20noon");
 
@@ -46,7 +46,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [InlineData("long", "reason")]
     public async Task Invalid_reason_is_rejected_and_nothing_is_revoked(string query, string member)
     {
-        Answer granted = await AcquireAsync();
+        Answer granted = (await AcquireAsync()).Expect(200);
 
         Answer refused = await ForceReleaseAsync(query == "long" ? $"?reason={new string('r', 201)}" : query);
 
@@ -60,9 +60,9 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Retried_force_release_does_not_revoke_a_later_holder()
     {
-        await AcquireAsync();
+        (await AcquireAsync()).Expect(200);
         (await ForceReleaseAsync("?reason=x", "k")).Expect(204);
-        Answer later = await AcquireAsync();
+        Answer later = (await AcquireAsync()).Expect(200);
 
         Answer again = await ForceReleaseAsync("?reason=x", "k");
 
@@ -74,8 +74,8 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Revoked_lock_is_unavailable_during_its_lock_delay_and_reports_it()
     {
-        await AcquireAsync("""{"lockDelayMs":60000}""");
-        await ForceReleaseAsync();
+        (await AcquireAsync("""{"lockDelayMs":60000}""")).Expect(200);
+        (await ForceReleaseAsync()).Expect(204);
 
         Answer refused = await AcquireAsync();
         Answer state = await fixture.Caller.GetAsync(Lock);
@@ -91,7 +91,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         );
         Assert.False((bool)state.Json["held"]!);
         Assert.InRange(state.Number("lockDelayRemainingMs"), 1, 60_000);
-        await ForceReleaseAsync();
+        (await ForceReleaseAsync()).Expect(204);
         (await AcquireAsync()).Expect(200);
     }
 

@@ -55,7 +55,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lock_held_error_has_the_holder_and_a_retry_delay()
     {
-        Answer granted = await AcquireAsync("""{"ttlMs":60000,"owner":"first","metadata":{"job":"42"}}""");
+        Answer granted = (await AcquireAsync("""{"ttlMs":60000,"owner":"first","metadata":{"job":"42"}}""")).Expect(200);
 
         Answer refused = await AcquireAsync();
 
@@ -90,7 +90,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Retry_delay_is_capped_for_a_long_lease()
     {
-        await AcquireAsync("""{"ttlMs":86400000}""");
+        (await AcquireAsync("""{"ttlMs":86400000}""")).Expect(200);
 
         Answer refused = (await AcquireAsync()).ExpectProblem(409, "lock-held");
 
@@ -100,10 +100,10 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Retry_After_is_at_least_a_second()
     {
-        // On a slow machine the lease may expire before the next request, which then becomes the holder.
+        // On a slow machine the lease may expire before it is returned, or before the next request, which then becomes the holder.
         Answer refused = null!;
         await Eventually.TrueAsync("the lock is held", async () =>
-            (refused = await AcquireAsync("""{"ttlMs":500}""")).Status != HttpStatusCode.OK
+            (refused = await AcquireAsync("""{"ttlMs":500}""")).Status == HttpStatusCode.Conflict
         );
 
         Assert.Equal("1", refused.ExpectProblem(409, "lock-held").Headers["Retry-After"]);
@@ -125,7 +125,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Waiters_are_listed_and_get_the_lock_on_release()
     {
-        Answer first = await AcquireAsync("""{"owner":"first"}""");
+        Answer first = (await AcquireAsync("""{"owner":"first"}""")).Expect(200);
         Task<Answer> waiting = AcquireAsync("""{"waitMs":60000,"owner":"second"}""");
         await WaitersAsync(1);
 
@@ -145,7 +145,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Wait_timeout_returns_lock_held()
     {
-        await AcquireAsync();
+        (await AcquireAsync()).Expect(200);
 
         Answer refused = await AcquireAsync("""{"waitMs":200}""");
 
@@ -155,7 +155,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Disconnected_client_leaves_the_queue()
     {
-        await AcquireAsync();
+        (await AcquireAsync()).Expect(200);
         using var http = new HttpClient { BaseAddress = fixture.Service.Address };
         using var hangUp = new CancellationTokenSource();
         using var body = new StringContent("""{"waitMs":60000}""", null, "application/json");
@@ -171,7 +171,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_renewal_keeps_the_token_and_the_ttl()
     {
-        Answer granted = await AcquireAsync("""{"ttlMs":45000,"owner":"first"}""");
+        Answer granted = (await AcquireAsync("""{"ttlMs":45000,"owner":"first"}""")).Expect(200);
 
         Answer renewed = await RenewAsync(granted.Text("leaseId"));
 
@@ -185,7 +185,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_renewal_may_change_the_ttl()
     {
-        Answer granted = await AcquireAsync();
+        Answer granted = (await AcquireAsync()).Expect(200);
 
         Answer renewed = await RenewAsync(granted.Text("leaseId"), ""","ttlMs":90000""");
 
@@ -201,7 +201,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAA.other")]
     public async Task Unknown_lease_id_returns_lease_lost(string lease)
     {
-        await AcquireAsync();
+        (await AcquireAsync()).Expect(200);
 
         (await RenewAsync(lease)).ExpectProblem(410, "lease-lost");
         (await ReleaseAsync(lease)).ExpectProblem(410, "lease-lost");
@@ -210,20 +210,20 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Renewal_keeps_the_TTL_set_by_a_repeated_acquire()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":5000}""")).Expect(200);
-        (await AcquireAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""")).Expect(200);
+        Answer granted = (await AcquireAsync("""{"ttlMs":60000}""")).Expect(200);
+        (await AcquireAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":600000}""")).Expect(200);
 
         Answer renewed = (await RenewAsync(granted.Text("leaseId"))).Expect(200);
 
-        Assert.Equal(60_000, renewed.Number("ttlMs"));
+        Assert.Equal(600_000, renewed.Number("ttlMs"));
         JsonNode holder = (await fixture.Caller.GetAsync(_lock)).Json["holders"]![0]!;
-        Assert.True((long)holder["remainingMs"]! > 5_000, "the lease has become shorter");
+        Assert.True((long)holder["remainingMs"]! > 60_000, "the lease has become shorter");
     }
 
     [Fact]
     public async Task Fencing_token_is_not_accepted_as_a_lease_id()
     {
-        Answer granted = await AcquireAsync();
+        Answer granted = (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync($"{granted.Number("fencingToken")}")).ExpectProblem(400, "invalid-request");
     }
@@ -232,7 +232,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     public async Task Lease_id_of_another_lock_is_rejected()
     {
         Answer other = await fixture.Caller.PostAsync($"/v1/locks/other-{Guid.NewGuid():n}/acquire");
-        await AcquireAsync();
+        (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync(other.Text("leaseId"))).ExpectProblem(400, "invalid-request");
     }
@@ -240,9 +240,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Second_release_returns_lease_lost_and_does_not_affect_the_next_holder()
     {
-        Answer first = await AcquireAsync();
+        Answer first = (await AcquireAsync()).Expect(200);
         (await ReleaseAsync(first.Text("leaseId"))).Expect(204);
-        Answer second = await AcquireAsync();
+        Answer second = (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync(first.Text("leaseId"))).ExpectProblem(410, "lease-lost");
 
@@ -266,8 +266,15 @@ public class LockEndpointTests(ServiceFixture fixture)
     public async Task Range_bounds_are_inclusive()
     {
         Assert.Equal(HttpStatusCode.OK, (await AcquireAsync("""{"ttlMs":86400000,"waitMs":600000}""")).Status);
-        string name = $"/v1/locks/ends-{Guid.NewGuid():n}/acquire";
-        Assert.Equal(HttpStatusCode.OK, (await fixture.Caller.PostAsync(name, """{"ttlMs":500,"waitMs":0}""")).Status);
+
+        // The service responds with 504 instead of returning a lease that has nearly expired, which takes only a short stall here.
+        Answer shortest = null!;
+        await Eventually.TrueAsync("an acquire is answered within its TTL", async () =>
+        {
+            shortest = await fixture.Caller.PostAsync($"/v1/locks/ends-{Guid.NewGuid():n}/acquire", """{"ttlMs":500,"waitMs":0}""");
+            return shortest.Status != HttpStatusCode.GatewayTimeout;
+        });
+        shortest.Expect(200);
     }
 
     private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{_lock}/acquire", json);

@@ -1,12 +1,27 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
 /// <summary>Events of locks and leases as server-sent events.</summary>
-public sealed class LockEventEndpointTests(ServiceFixture fixture)
+/// <remarks>
+/// Each test starts with the service's clock stopped. In real time, a slow machine would change the events: the service renews a grant that
+/// is slow to return, and a short lease can expire before its warning is sent.
+/// </remarks>
+public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTests.Fixture>, IDisposable
 {
     private readonly string _lock = $"/v1/locks/lock-{Guid.NewGuid():n}";
+    private readonly InProcessService _service;
+    private readonly StoppableClock _clock;
+
+    public LockEventEndpointTests(Fixture fixture)
+    {
+        (_service, _clock) = (fixture.Service, fixture.Clock);
+        _clock.Stop();
+    }
+
+    public void Dispose() => _clock.Resume();
 
     [Fact]
     public async Task Revocation_stream_reports_every_revoked_lease_by_its_token_only()
@@ -15,7 +30,7 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
         ReceivedEvent first = await events.NextAsync();
         Answer held = await AcquireAsync();
 
-        (await fixture.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
+        (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
 
         ReceivedEvent revoked = await events.NextAsync();
         Assert.Equal(("resync", "{}"), (first.Event, first.Data.ToJsonString()));
@@ -50,8 +65,10 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
         Assert.Equal("acquired", (await events.NextAsync()).Event);
 
         // The second holder does not renew.
-        (await waiting).Expect(200);
+        await waiting;
+        _clock.Advance(TimeSpan.FromMilliseconds(400));
         Assert.Equal("expiring-soon", (await events.NextAsync()).Event);
+        _clock.Resume();
         ReceivedEvent expired = await events.NextAsync();
         Assert.Equal(("expired", "second"), (expired.Event, (string)expired.Data["owner"]!));
     }
@@ -84,22 +101,31 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_stream_reports_expiring_soon_and_how_the_lease_ended()
     {
-        Answer held = await AcquireAsync("""{"ttlMs":4500}""");
+        Answer held = await AcquireAsync("""{"ttlMs":600}""");
         using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
 
+        _clock.Advance(TimeSpan.FromMilliseconds(450));
         ReceivedEvent soon = await events.NextAsync();
         Assert.Equal("expiring-soon", soon.Event);
-        Assert.InRange((long)soon.Data["remainingMs"]!, 0, 1500);
+        Assert.InRange((long)soon.Data["remainingMs"]!, 1, 200);
         await PostAsync("renew", held);
+        _clock.Advance(TimeSpan.FromMilliseconds(450));
         Assert.Equal("expiring-soon", (await events.NextAsync()).Event);
+        _clock.Resume();
         Assert.Equal("expired", (await events.NextAsync()).Event);
         Assert.Null(await events.TryNextAsync());
+    }
 
-        Answer other = await AcquireAsync();
-        using EventReader released = await ListenAsync($"/v1/leases/{other.Text("leaseId")}/events");
-        await PostAsync("release", other);
-        Assert.Equal("released", (await released.NextAsync()).Event);
-        Assert.Null(await released.TryNextAsync());
+    [Fact]
+    public async Task Lease_stream_ends_with_the_release()
+    {
+        Answer held = await AcquireAsync();
+        using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
+
+        await PostAsync("release", held);
+
+        Assert.Equal("released", (await events.NextAsync()).Event);
+        Assert.Null(await events.TryNextAsync());
     }
 
     [Fact]
@@ -112,14 +138,15 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
         Task<Answer> waiting = AcquireAsync("""{"owner":"second","waitMs":60000}""");
         Assert.Equal("queued", (await events.NextAsync()).Event);
 
-        (await fixture.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
+        (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
 
         Assert.Equal("revoked", (await lease.NextAsync()).Event);
         ReceivedEvent revoked = await events.NextAsync();
         Assert.Equal(("revoked", "first"), (revoked.Event, (string)revoked.Data["owner"]!));
+        _clock.Resume();
         ReceivedEvent acquired = await events.NextAsync();
         Assert.Equal(("acquired", "second"), (acquired.Event, (string)acquired.Data["owner"]!));
-        (await waiting).Expect(200);
+        await waiting;
     }
 
     [Fact]
@@ -128,15 +155,34 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
         Answer held = await AcquireAsync();
         await PostAsync("release", held);
 
-        (await fixture.Caller.GetAsync($"/v1/leases/{held.Text("leaseId")}/events")).ExpectProblem(410, "lease-lost");
-        (await fixture.Caller.GetAsync("/v1/locks/.x/events")).ExpectProblem(400, "invalid-request");
+        (await _service.Caller.GetAsync($"/v1/leases/{held.Text("leaseId")}/events")).ExpectProblem(410, "lease-lost");
+        (await _service.Caller.GetAsync("/v1/locks/.x/events")).ExpectProblem(400, "invalid-request");
     }
 
-    private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{_lock}/acquire", json);
+    private async Task<Answer> AcquireAsync(string? json = null) => (await _service.Caller.PostAsync($"{_lock}/acquire", json)).Expect(200);
 
-    private Task<Answer> PostAsync(string verb, Answer held) =>
-        fixture.Caller.PostAsync($"{_lock}/{verb}", new JsonObject { ["leaseId"] = held.Text("leaseId") }.ToJsonString());
+    private async Task PostAsync(string verb, Answer held)
+    {
+        string json = new JsonObject { ["leaseId"] = held.Text("leaseId") }.ToJsonString();
+        (await _service.Caller.PostAsync($"{_lock}/{verb}", json)).Expect(verb == "release" ? 204 : 200);
+    }
 
     private Task<EventReader> ListenAsync(string path, string? lastEventId = null) =>
-        EventReader.OpenAsync(fixture.Service.Http, path, lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]);
+        EventReader.OpenAsync(_service.Http, path, lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]);
+
+    /// <summary>A private instance: the tests stop its clock, and its revocation stream reports the leases of all clients.</summary>
+    public sealed class Fixture : IAsyncLifetime
+    {
+        internal StoppableClock Clock { get; } = new();
+
+        internal InProcessService Service { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync()
+        {
+            Service = await InProcessService.StartOnAsync("", [], secure: null, services => services.AddSingleton<TimeProvider>(Clock));
+            await Service.ReadyAsync();
+        }
+
+        public ValueTask DisposeAsync() => Service.DisposeAsync();
+    }
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Locks;
@@ -14,7 +13,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Released_lock_reports_the_remaining_minimum_hold_and_its_last_owner()
     {
-        Answer granted = await AcquireAsync("""{"owner":"server-a","minHoldMs":2678400000}""");
+        Answer granted = (await AcquireAsync("""{"owner":"server-a","minHoldMs":2678400000}""")).Expect(200);
         (await ReleaseAsync(granted)).Expect(204);
 
         Answer refused = await AcquireAsync();
@@ -33,10 +32,8 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     public async Task Locks_in_their_minimum_hold_or_lock_delay_are_listed_without_a_holder()
     {
         (await ReleaseAsync(await AcquireAsync("""{"owner":"server-a","minHoldMs":2678400000}"""))).Expect(204);
-        (await fixture.Caller.PostAsync($"{Lock}-delayed/acquire", """{"ttlMs":500,"lockDelayMs":60000}""")).Expect(200);
-        await Eventually.TrueAsync("the lease has expired", async () =>
-            !(bool)(await fixture.Caller.GetAsync($"{Lock}-delayed")).Json["held"]!
-        );
+        (await fixture.Caller.PostAsync($"{Lock}-delayed/acquire", """{"lockDelayMs":60000}""")).Expect(200);
+        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"{Lock}-delayed", null)).Expect(204);
 
         JsonArray items = (await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}")).Expect(200).Json["items"]!.AsArray();
 
@@ -56,7 +53,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     public async Task Waiter_gets_the_lock_after_the_minimum_hold_and_a_retried_release_changes_nothing()
     {
         long start = TimeProvider.System.GetTimestamp();
-        Answer granted = await AcquireAsync("""{"minHoldMs":1500}""");
+        Answer granted = (await AcquireAsync("""{"minHoldMs":1500}""")).Expect(200);
         (await ReleaseAsync(granted, key: "k")).Expect(204);
         (await ReleaseAsync(granted, reopen: true, key: "k")).ExpectProblem(410, "lease-lost");
 
@@ -68,7 +65,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Release_with_reopen_makes_the_lock_available_immediately()
     {
-        Answer granted = await AcquireAsync("""{"minHoldMs":60000}""");
+        Answer granted = (await AcquireAsync("""{"minHoldMs":60000}""")).Expect(200);
 
         (await ReleaseAsync(granted, reopen: true)).Expect(204);
 

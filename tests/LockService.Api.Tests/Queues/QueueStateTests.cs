@@ -55,7 +55,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task Duplicate_key_within_the_window_is_not_enqueued()
     {
-        (await PutAsync("""{"deduplicationWindowMs":3000}""")).Expect(200);
+        (await PutAsync("""{"deduplicationWindowMs":600000}""")).Expect(200);
         string first = (await PostAsync("enqueue", """{"body":1,"deduplicationKey":"a"}""")).Expect(201).Text("messageId");
 
         Assert.Equal(first, (await PostAsync("enqueue", """{"body":2,"deduplicationKey":"a"}""")).Expect(201).Text("messageId"));
@@ -68,9 +68,21 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Equal(first, ids[0]);
         Assert.Equal(ids[1], ids[2]);
         Assert.Equal([1, 4], Items(await PeekAsync("ready")).Select(Body));
-        await Eventually.TrueAsync("the deduplication window has elapsed", async () =>
-            (await PostAsync("enqueue", """{"body":6,"deduplicationKey":"a"}""")).Expect(201).Text("messageId") != first
-        );
+    }
+
+    [Fact]
+    public async Task Duplicate_key_is_enqueued_again_after_the_window()
+    {
+        (await PutAsync("""{"deduplicationWindowMs":1000}""")).Expect(200);
+        long start = TimeProvider.System.GetTimestamp();
+        string first = await EnqueueAsync();
+
+        await Eventually.TrueAsync("the deduplication window has elapsed", async () => await EnqueueAsync() != first);
+
+        Assert.True(TimeProvider.System.GetElapsedTime(start) >= TimeSpan.FromMilliseconds(900), "The window ended early.");
+
+        async Task<string> EnqueueAsync() =>
+            (await PostAsync("enqueue", """{"body":1,"deduplicationKey":"a"}""")).Expect(201).Text("messageId");
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class HeartbeatTests
     {
         await using InProcessService service = await InProcessService.StartAsync($"AllowedOrigins={Origin}");
         Caller caller = service.Caller;
-        string lease = (await caller.PostAsync("/v1/locks/a/acquire", LongWait)).Text("leaseId");
+        string lease = (await caller.PostAsync("/v1/locks/a/acquire", LongWait)).Expect(200).Text("leaseId");
         (await caller.PostAsync("/v1/locks/b/acquire", LongWait)).Expect(200);
         const string take = """{"limit":1,"windowMs":100000,"waitMs":120000}""";
         (await caller.PostAsync("/v1/rate-limits/r/take", take)).Expect(200);

@@ -14,8 +14,7 @@ public sealed class MultiplexingTests
         await using InProcessService service = await InProcessService.StartOnAsync(
             "",
             InProcessService.WithHttp2,
-            "--LockService:Store=memory",
-            "--LockService:StoreDeadlineMs=20000"
+            "--LockService:Store=memory"
         );
         await service.ReadyAsync();
         var client = new Caller(service.Http2);

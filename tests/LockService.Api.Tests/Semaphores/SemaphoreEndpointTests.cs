@@ -36,7 +36,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_with_the_current_lease_id_returns_it_without_more_permits()
     {
-        Answer granted = (await PostAsync("acquire", """{"permits":2,"limit":2,"ttlMs":5000}""")).Expect(200);
+        Answer granted = (await PostAsync("acquire", """{"permits":2,"limit":2,"ttlMs":45000}""")).Expect(200);
 
         Answer again = (await PostAsync("acquire", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""")).Expect(200);
 
@@ -130,6 +130,11 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         ReceivedEvent acquired = await events.NextAsync();
         (await PostAsync("release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
         ReceivedEvent released = await events.NextAsync();
+        if (released.Event == "renewed")
+        {
+            // The service renews a grant that took more than a second before it returns the grant.
+            released = await events.NextAsync();
+        }
 
         Assert.Equal(["acquired", "released"], [acquired.Event, released.Event]);
         Assert.Equal(["name", "owner", "permits", "fencingToken", "remainingMs"], acquired.Data.Select(member => member.Key));

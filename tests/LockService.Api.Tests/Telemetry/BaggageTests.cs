@@ -19,7 +19,7 @@ public sealed class BaggageTests
         await using OtlpReceiver receiver = await OtlpReceiver.StartAsync();
         await using InProcessService service = await InProcessService.StartOnAsync(
             "",
-            [.. receiver.Environment, "--LockService:StoreDeadlineMs=20000"],
+            receiver.Environment,
             secure: null,
             configure: services => services.AddSingleton<IStartupFilter>(probe)
         );

@@ -11,8 +11,9 @@ public sealed class SamplerTests
     public async Task Configured_sampler_overrides_the_sampling_decision_of_the_client()
     {
         await using OtlpReceiver receiver = await OtlpReceiver.StartAsync();
-        string[] settings = [.. receiver.Environment, "OTEL_TRACES_SAMPLER=always_on", "--LockService:StoreDeadlineMs=20000"];
+        string[] settings = [.. receiver.Environment, "OTEL_TRACES_SAMPLER=always_on"];
         await using InProcessService alwaysOn = await InProcessService.StartOnAsync("", settings);
+        await alwaysOn.ReadyAsync();
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string parent = ActivitySpanId.CreateRandom().ToHexString();
 

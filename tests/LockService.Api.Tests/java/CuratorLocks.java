@@ -20,7 +20,7 @@ public final class CuratorLocks {
     private static final Map<String, InterProcessMutex> HELD = new ConcurrentHashMap<>();
 
     public static void main(String[] args) throws Exception {
-        CuratorFramework client = CuratorFrameworkFactory.newClient(args[0], 4_000, 10_000, new ExponentialBackoffRetry(100, 5));
+        CuratorFramework client = CuratorFrameworkFactory.newClient(args[0], 10_000, 10_000, new ExponentialBackoffRetry(100, 5));
         client.start();
         client.blockUntilConnected();
         Map<String, ExecutorService> threads = new HashMap<>();

@@ -15,7 +15,7 @@ public sealed class OutageTests : IDisposable
     private static readonly TimeSpan s_outage = TimeSpan.FromSeconds(1.5);
 
     private readonly FakeService _service = new();
-    private readonly long _start = TimeProvider.System.GetTimestamp();
+    private long? _firstRequestAt;
 
     public void Dispose() => _service.Dispose();
 
@@ -26,7 +26,7 @@ public sealed class OutageTests : IDisposable
     public async Task Long_wait_for_a_lock_survives_the_outage_and_logs_it(int waitMs, int status)
     {
         var logger = new FakeLogger<LockServiceClient>();
-        await using LockServiceClient client = _service.NewClient(logger: logger);
+        await using LockServiceClient client = _service.NewClient(logger: logger, retrySeconds: 1);
         FailAtFirst(status, () => Ok(new LeaseReply("a", "id", 1, LockMode.Exclusive, "me", 600_000, 0, default, default)));
 
         await using LockHandle held = await client.Locks.AcquireAsync("a", new LockOptions { Wait = TimeSpan.FromMilliseconds(waitMs) });
@@ -41,7 +41,7 @@ public sealed class OutageTests : IDisposable
     public async Task Unlimited_wait_outlasts_a_Retry_After_beyond_the_longest_request()
     {
         var logger = new FakeLogger<LockServiceClient>();
-        await using LockServiceClient client = _service.NewClient(logger: logger);
+        await using LockServiceClient client = _service.NewClient(logger: logger, retrySeconds: 1);
         _service.Next = (_, _) => Task.FromResult(Error(HttpStatusCode.TooManyRequests, ErrorCodes.TooManyWaiters, 3_600_000));
         using var stop = new CancellationTokenSource();
 
@@ -56,7 +56,7 @@ public sealed class OutageTests : IDisposable
     [Fact]
     public async Task Limited_wait_fails_when_it_ends_during_the_outage()
     {
-        await using LockServiceClient client = _service.NewClient();
+        await using LockServiceClient client = _service.NewClient(retrySeconds: 1);
         _service.Next = (_, _) => throw new HttpRequestException(HttpRequestError.ConnectionError);
 
         Task waiting = client.Locks.AcquireAsync("a", new LockOptions { Wait = s_outage });
@@ -68,7 +68,7 @@ public sealed class OutageTests : IDisposable
     [Fact]
     public async Task Unlimited_wait_for_a_leader_survives_the_outage_and_requests_that_time_out()
     {
-        await using LockServiceClient client = _service.NewClient();
+        await using LockServiceClient client = _service.NewClient(retrySeconds: 1);
         int responses = 0;
         FailAtFirst(503, () => new() { Content = new StringContent(++responses == 1 ? "{}" : """{"leader":{"term":4}}""") });
 
@@ -80,7 +80,7 @@ public sealed class OutageTests : IDisposable
     [Fact]
     public async Task Configuration_watcher_survives_the_outage()
     {
-        await using LockServiceClient client = _service.NewClient();
+        await using LockServiceClient client = _service.NewClient(retrySeconds: 1);
         FailAtFirst(0, () => new() { Content = new StringContent("1"), Headers = { ETag = new("\"1\"") } });
 
         Assert.NotNull(await client.Configuration.WatchAsync("a").FirstAsync());
@@ -91,7 +91,9 @@ public sealed class OutageTests : IDisposable
     private void FailAtFirst(int status, Func<HttpResponseMessage> respond) =>
         _service.Next = (_, _) =>
         {
-            if (TimeProvider.System.GetElapsedTime(_start) > s_outage)
+            long now = TimeProvider.System.GetTimestamp();
+            _firstRequestAt ??= now;
+            if (TimeProvider.System.GetElapsedTime(_firstRequestAt.Value, now) > s_outage)
             {
                 return Task.FromResult(respond());
             }

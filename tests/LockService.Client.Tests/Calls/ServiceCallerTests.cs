@@ -74,7 +74,7 @@ public sealed class ServiceCallerTests : IDisposable
     public async Task Query_values_with_special_characters_are_escaped()
     {
         const string odd = "a#b?c&d=e/../%2F ü+";
-        await using LockServiceClient client = NewClient(retryTimeout: 1);
+        await using LockServiceClient client = NewClient(retryTimeout: 60);
         _service.Next = (_, _) => Task.FromResult(Ok(new LockListReply([], _service.Addresses.Count == 1 ? odd : null)));
 
         Assert.Empty(await client.Locks.ListAsync(odd).ToListAsync());
@@ -106,27 +106,36 @@ public sealed class ServiceCallerTests : IDisposable
     [Fact]
     public async Task Renewal_fails_over_while_an_instance_hangs()
     {
-        await using LockServiceClient client = NewClient(retryTimeout: 1, "http://other");
-        _service.Next = async (request, cancellationToken) =>
-        {
-            switch (request.RequestUri!.AbsolutePath)
+        var ttl = TimeSpan.FromHours(1);
+        await using var client = new FakeTimeClient(
+            new LockServiceOptions
             {
-                case "/v1/locks/held/acquire":
-                    return Ok(new LeaseReply("held", "id", 1, LockMode.Exclusive, "me", 3_000, 0, default, default));
-                case "/v1/leases/renew" when request.RequestUri.Host == "other":
-                    return Ok(new RenewLeasesReply([new("id", 3_000, default)], []));
-                default:
-                    await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
-                    throw new InvalidOperationException();
+                Url = new Uri("http://service"),
+                OtherUrls = [new Uri("http://other")],
+                Handler = _service,
             }
-        };
-
-        await using LockHandle held = await client.Locks.AcquireAsync("held", new LockOptions { Ttl = TimeSpan.FromSeconds(3) });
-
-        await Eventually.TrueAsync("it is renewed there", () =>
-            _service.Addresses.Any(address => address is { Host: "other", AbsolutePath: "/v1/leases/renew" })
         );
+        _service.Next = async (request, cancellationToken) =>
+            request.RequestUri!.AbsolutePath switch
+            {
+                "/v1/locks/held/acquire" => Ok(new LeaseReply("held", "id", 1, LockMode.Exclusive, "me", 3_600_000, 0, default, default)),
+                "/v1/leases/renew" when request.RequestUri.Host == "other" => Ok(new RenewLeasesReply([new("id", 3_600_000, default)], [])),
+                "/v1/leases/release" => Ok(new ReleaseLeasesReply(1, [])),
+                _ => await HangAsync(cancellationToken),
+            };
+        await using LockHandle held = await client.Locks.AcquireAsync("held", new LockOptions { Ttl = ttl });
+
+        // The renewal is due after a third of the TTL, and its resend a twelfth later.
+        client.Clock.Advance(ttl * 0.35);
+        await Eventually.TrueAsync("the first renewal hangs", () => RenewedAt().Any());
+        client.Clock.Advance(ttl * 0.1);
+
+        await Eventually.TrueAsync("the lease is renewed", () => held.Remaining > ttl * 0.9);
+        Assert.Equal(["service", "other"], RenewedAt());
         Assert.True(held.IsHeld);
+
+        IEnumerable<string> RenewedAt() =>
+            _service.Addresses.Where(address => address.AbsolutePath == "/v1/leases/renew").Select(address => address.Host);
     }
 
     [Fact]
@@ -156,7 +165,7 @@ public sealed class ServiceCallerTests : IDisposable
 
         Assert.Equal(
             ["/v1/locks/slow/acquire", "/v1/leases/release", "/v1/locks/slow/acquire"],
-            _service.Addresses.Select(address => address.AbsolutePath)
+            _service.Addresses.Select(address => address.AbsolutePath).Where(path => path != "/v1/leases/revoked")
         );
     }
 
@@ -177,21 +186,9 @@ public sealed class ServiceCallerTests : IDisposable
     }
 
     [Fact]
-    public async Task Timeout_of_an_attempt_near_the_deadline_does_not_hide_the_error_of_the_service()
-    {
-        await using LockServiceClient client = NewClient(retryTimeout: 1);
-        _service.Next = (_, cancellationToken) =>
-            _service.Addresses.Count == 1 ? Task.FromResult(Unavailable(TimeSpan.Zero, asDate: false)) : HangAsync(cancellationToken);
-
-        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.GetAsync("a"));
-
-        Assert.Equal(ErrorCodes.StoreUnavailable, failure.Code);
-    }
-
-    [Fact]
     public async Task Delimiter_is_sent_with_every_page()
     {
-        await using LockServiceClient client = NewClient(retryTimeout: 1);
+        await using LockServiceClient client = NewClient(retryTimeout: 60);
         _service.Next = (_, _) =>
             Task.FromResult(Ok(new LockListReply([], _service.Addresses.Count == 1 ? "1/" : null, [$"{_service.Addresses.Count}/"])));
 

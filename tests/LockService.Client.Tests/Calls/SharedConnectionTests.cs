@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using LockService.Client.Calls;
-using LockService.TestHost;
 using LockService.Testing;
 using Xunit;
 
@@ -60,7 +59,7 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     public async Task Small_writes_use_HTTP_2_but_renewals_and_large_uploads_do_not()
     {
         await _client.Queues.EnqueueAsync("q", new string('x', 20_000));
-        await using LockHandle held = await _client.Locks.AcquireAsync("a", new LockOptions { Ttl = TimeSpan.FromSeconds(3) });
+        await using LockHandle held = await _client.Locks.AcquireAsync("a");
         await Eventually.TrueAsync("the lease is renewed", () => _attempts.To("/renew").Any());
 
         Assert.Equal(HttpVersion.Version20, _attempts.To("/acquire").First());
@@ -142,8 +141,6 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);
-
-    private sealed class ConfiguredHost(Dictionary<string, string?> settings) : LockServiceTestHost(settings);
 
     /// <summary>Records the HTTP version of each attempt's response, or null if no response arrived.</summary>
     private sealed class Attempts(LockServiceOptions options) : DelegatingHandler(DefaultHandler.Create(options))

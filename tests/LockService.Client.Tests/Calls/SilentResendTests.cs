@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using LockService.Contracts;
+using LockService.Testing;
 using LockService.Testing.Histories;
 using Xunit;
 
@@ -24,10 +25,15 @@ public sealed class SilentResendTests : IDisposable
     [Fact]
     public async Task Delete_has_an_unknown_outcome_if_the_service_dies_before_responding()
     {
-        await using var client = new LockServiceClient(new LockServiceOptions { Url = _address, RetryTimeout = TimeSpan.FromSeconds(5) });
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = _address });
 
         Task removal = client.Counters.RemoveAsync("count");
         await DieAfterOneRequestAsync();
+        await Eventually.TrueAsync("the retries end", () =>
+        {
+            client.Clock.Advance(TimeSpan.FromSeconds(1));
+            return removal.IsCompleted;
+        });
 
         Assert.Equal(ErrorCodes.OutcomeUnknown, (await Assert.ThrowsAsync<LockServiceException>(() => removal)).Code);
     }

@@ -56,12 +56,12 @@ public sealed class TransportTests : IDisposable
     [InlineData(true, ErrorCodes.OutcomeUnknown)]
     public async Task Timeout_is_an_unknown_outcome_only_if_the_request_was_sent(bool isSent, string code)
     {
-        await using LockServiceClient client = _service.NewClient();
+        await using LockServiceClient client = _service.NewClient(retrySeconds: 1);
         _service.Next = async (request, cancellationToken) =>
         {
             if (isSent)
             {
-                await request.Content!.CopyToAsync(Stream.Null, cancellationToken);
+                await request.Content!.CopyToAsync(Stream.Null, CancellationToken.None);
             }
 
             return await HangAsync(cancellationToken);
@@ -92,7 +92,19 @@ public sealed class TransportTests : IDisposable
     {
         var logger = new FakeLogger<LockServiceClient>();
         await using LockServiceClient client = _service.NewClient("http://user:secret@service", logger);
-        _service.Next = (_, _) => throw new HttpRequestException(HttpRequestError.ConnectionError);
+        using var giveUp = new CancellationTokenSource();
+        _service.Next = async (_, _) =>
+        {
+            if (_service.Addresses.Count == 2)
+            {
+                await giveUp.CancelAsync();
+            }
+
+            throw new HttpRequestException(HttpRequestError.ConnectionError);
+        };
+        OperationCanceledException cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            client.Locks.GetAsync("a", giveUp.Token)
+        );
         var options = new LockServiceOptions { Url = new Uri("http://user:secret@service"), Key = "secret" };
         var message = new QueueMessage<int>("id", 1) { LeaseId = "secret" };
 
@@ -103,7 +115,7 @@ public sealed class TransportTests : IDisposable
             JsonSerializer.Serialize(message),
             new PutConfigOperation { LeaseId = "secret" },
             Assert.Throws<ArgumentException>(() => new LockServiceClient(options with { Key = "secret\n" })),
-            await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.GetAsync("a")),
+            Assert.IsType<LockServiceException>(cancelled.InnerException),
             Assert.Single(logger.Collector.GetSnapshot()).Message,
         ];
 

@@ -123,6 +123,19 @@ public sealed class UnknownOutcomeTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task Timeout_of_an_attempt_near_the_deadline_does_not_hide_the_error_of_the_service()
+    {
+        _service.Next = (_, cancellationToken) =>
+            _service.Addresses.Count == 1
+                ? Task.FromResult(Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.StoreUnavailable))
+                : HangAsync(cancellationToken);
+
+        CallResult result = await AfterPausesAsync(_caller.SendAsync(Call.Get("/v1/locks/a"), default), 3_600);
+
+        Assert.Equal((ErrorCodes.StoreUnavailable, 2), (result.Problem?.Code, _service.Addresses.Count));
+    }
+
     private static HttpResponseMessage Lost() => throw new HttpRequestException(HttpRequestError.ResponseEnded);
 
     private void RespondWith(params Func<HttpResponseMessage>[] responses) =>

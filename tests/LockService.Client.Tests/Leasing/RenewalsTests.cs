@@ -1,6 +1,7 @@
 using LockService.Client.Leasing;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests.Leasing;
@@ -11,12 +12,17 @@ public sealed class RenewalsTests
     [Fact]
     public async Task Hung_renewal_does_not_delay_the_next_attempt()
     {
-        var ttl = TimeSpan.FromSeconds(6);
+        var clock = new FakeTimeProvider();
+        var ttl = TimeSpan.FromHours(1);
         int requests = 0;
-        using var renewals = new Renewals(RenewAsync, 1_000, LeaseClock.Instance, NullLogger.Instance);
-        using var lease = new Lease("id", LeaseClock.Instance.GetTimestamp(), ttl, TimeSpan.Zero, LeaseClock.Instance);
+        using var renewals = new Renewals(RenewAsync, 1_000, clock, NullLogger.Instance);
+        using var lease = new Lease("id", clock.GetTimestamp(), ttl, TimeSpan.Zero, clock);
 
         renewals.Add(lease, ttl, this);
+
+        // The renewal is due after a third of the TTL, and its resend a twelfth later.
+        clock.Advance(ttl * 0.35);
+        clock.Advance(ttl * 0.1);
 
         await Eventually.TrueAsync("the second request has renewed it", () => requests == 2 && lease.Remaining > ttl * 0.7);
 

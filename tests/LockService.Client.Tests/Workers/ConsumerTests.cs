@@ -138,15 +138,20 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
     [Fact]
     public async Task Handler_that_returns_early_because_its_lease_was_lost_does_not_acknowledge()
     {
-        using var requests = new Interceptor { RejectsExtensions = true };
+        using var requests = new Interceptor();
         await using LockServiceClient client = service.NewClient(requests);
         await client.Queues.EnqueueAsync(_queue, 1);
 
         Task consuming = client.Queues.ConsumeAsync(
             _queue,
             async (_, lost) =>
+            {
+                // Not earlier, because the consumer extends the lease of a slow dequeue before it starts the handler.
+                requests.RejectsExtensions = true;
                 await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, lost)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing),
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                requests.RejectsExtensions = false;
+            },
             new ConsumerOptions { Lease = TimeSpan.FromSeconds(6) },
             _stop.Token
         );
@@ -179,7 +184,8 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
     public async Task Message_leased_just_as_the_consumer_is_cancelled_is_processed_and_not_left_invisible()
     {
         using var requests = new Interceptor { CancelOnDelivery = _stop };
-        await using LockServiceClient client = service.NewClient(requests);
+        // The clock stands still, so the consumer's attempt to recover the message cannot time out.
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = service.Address, Handler = requests });
         await client.Queues.EnqueueAsync(_queue, 1);
 
         await client.Queues.ConsumeAsync(_queue, (_, _) => Task.CompletedTask, null, _stop.Token);
@@ -223,7 +229,7 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
         internal ConcurrentQueue<string> Nacks { get; } = new();
 
         /// <summary>Reports every lease as lost, although the service would still accept an ack.</summary>
-        internal bool RejectsExtensions { get; init; }
+        internal bool RejectsExtensions { get; set; }
 
         /// <summary>Cancelled after the service has leased a message, but before the client sees the response.</summary>
         internal CancellationTokenSource? CancelOnDelivery { get; init; }

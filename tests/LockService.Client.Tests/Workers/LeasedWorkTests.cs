@@ -92,9 +92,27 @@ public sealed class LeasedWorkTests(ServiceFixture service) : IClassFixture<Serv
         Assert.Null((await _client.Elections.GetAsync(_name)).Leader);
     }
 
+    [Fact]
+    public async Task LeaderService_resigns_when_it_is_stopped()
+    {
+        var failures = Channel.CreateUnbounded<Exception>();
+        using var leader = new FailingLeader(_client.Elections, _name, failures);
+        await leader.StartAsync(CancellationToken.None);
+        await Eventually.TrueAsync("the client holds the leadership", () => leader.HasLed);
+
+        await leader.StopAsync(CancellationToken.None);
+
+        Assert.Null((await _client.Elections.GetAsync(_name)).Leader);
+    }
+
     private sealed class FailingLeader(Elections elections, string name, ChannelReader<Exception> failures) : LeaderService(elections, name)
     {
-        protected override async Task ExecuteAsLeaderAsync(LeadershipHandle leadership, CancellationToken cancellationToken) =>
+        internal bool HasLed { get; private set; }
+
+        protected override async Task ExecuteAsLeaderAsync(LeadershipHandle leadership, CancellationToken cancellationToken)
+        {
+            HasLed = true;
             throw await failures.ReadAsync(cancellationToken);
+        }
     }
 }

@@ -23,7 +23,7 @@ public sealed class BadClientTests : IAsyncLifetime
     /// <summary>After every test, verifies that the server still serves a new client.</summary>
     public async ValueTask DisposeAsync()
     {
-        await using (var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{_store.Port}") }))
+        await using (var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{_store.Port}")))
         {
             await Eventually.CompletesAsync("another client is served", client.CreateAsync("/served"));
         }

@@ -26,8 +26,8 @@ public sealed class UsageTests
     public async Task Subtree_under_an_existing_quota_uses_the_statistics_of_that_quota()
     {
         await using var store = new EmbeddedTestServer();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(store.ConnectString) });
-        await using var inner = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"{store.ConnectString}/a") });
+        await using var client = new ZooKeeperClient(PatientOptions.For(store.ConnectString));
+        await using var inner = new ZooKeeperClient(PatientOptions.For($"{store.ConnectString}/a"));
         await client.CreateAsync("/a", new byte[10]);
 
         string sums = await client.CountUsageAsync("/a");
@@ -45,7 +45,7 @@ public sealed class UsageTests
     {
         var random = new Random(5);
         var seen = new List<string>();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
+        await using var client = new ZooKeeperClient(PatientOptions.For(server.ConnectString));
         foreach (string directory in s_directories)
         {
             await client.CreateAsync(directory, new byte[3]);

@@ -39,8 +39,7 @@ internal static class FullDiskClientScenario
         Assert.InRange(await FillAsync(client, 2_000), 2_000 + (OtherFileBytes / 100_000 / 2), 2_300);
     }
 
-    private static ZooKeeperClient Connect(EmbeddedServer store) =>
-        new(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{store.Port}") });
+    private static ZooKeeperClient Connect(EmbeddedServer store) => new(PatientOptions.For($"127.0.0.1:{store.Port}"));
 
     /// <summary>Creates znodes until the store rejects one.</summary>
     /// <returns>The number of the last znode created.</returns>

@@ -59,7 +59,7 @@ public sealed class FullStoreTests : IDisposable
             TimeProvider.System,
             NullLogger<EmbeddedServer>.Instance
         );
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{store.Port}") });
+        await using var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{store.Port}"));
         byte[] data = new byte[10_000];
         int created = 0;
         var rejection = await Assert.ThrowsAsync<RequestRejectedException>(async () =>

@@ -23,8 +23,7 @@ public sealed class ExpiryTests : IAsyncLifetime
 
     private readonly ZooKeeperClient _client;
 
-    public ExpiryTests() =>
-        _client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{_store.Port}") });
+    public ExpiryTests() => _client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{_store.Port}"));
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 

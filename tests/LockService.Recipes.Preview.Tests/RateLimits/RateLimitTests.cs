@@ -94,41 +94,39 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Waiters_are_served_in_arrival_order_across_instances()
-    {
-        RateLimitRecipe[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
-        var options = new TakeOptions
+    public Task Waiters_are_served_in_arrival_order_across_instances() =>
+        Scenario.RunAsync(async site =>
         {
-            Limit = 1,
-            Burst = 1,
-            Window = TimeSpan.FromMilliseconds(300),
-            Wait = TimeSpan.FromMinutes(5),
-        };
-        await all[0].TakeAsync("slow", options, null, default);
-        var served = new List<int>();
-        var waiting = new List<Task>();
-
-        for (int i = 0; i < 6; i++)
-        {
-            long before = (await all[0].GetAsync("slow", default))!.Reset.Ticks;
-            waiting.Add(NoteAsync(i));
-            await Eventually.TrueAsync("the tokens are reserved", async () =>
-                (await all[0].GetAsync("slow", default))!.Reset.Ticks > before || served.Contains(i)
-            );
-        }
-
-        await Eventually.CompletesAsync("all are served", Task.WhenAll(waiting), TimeSpan.FromMinutes(2));
-        Assert.Equal([0, 1, 2, 3, 4, 5], served);
-
-        async Task NoteAsync(int number)
-        {
-            Assert.True((await all[number % 2].TakeAsync("slow", options, null, default)).IsAllowed);
-            lock (served)
+            RateLimitRecipe[] all = [site.Start().RateLimits, site.Start().RateLimits];
+            var options = new TakeOptions
             {
+                Limit = 1,
+                Burst = 1,
+                Window = TimeSpan.FromMilliseconds(300),
+                Wait = TimeSpan.FromMinutes(5),
+            };
+            await all[0].TakeAsync("slow", options, null, default);
+            var served = new List<int>();
+            var waiting = new List<Task>();
+
+            for (int i = 0; i < 6; i++)
+            {
+                long before = (await all[0].GetAsync("slow", default))!.Reset.Ticks;
+                waiting.Add(NoteAsync(i));
+                await Eventually.TrueAsync("the tokens are reserved", async () =>
+                    (await all[0].GetAsync("slow", default))!.Reset.Ticks > before || served.Contains(i)
+                );
+            }
+
+            await Eventually.CompletesAsync("all are served", Task.WhenAll(waiting), TimeSpan.FromMinutes(2));
+            Assert.Equal([0, 1, 2, 3, 4, 5], served);
+
+            async Task NoteAsync(int number)
+            {
+                Assert.True((await all[number % 2].TakeAsync("slow", options, null, default)).IsAllowed);
                 served.Add(number);
             }
-        }
-    }
+        });
 
     [Fact]
     public async Task Cancelled_waiter_gives_back_its_reservation_unless_it_has_an_idempotency_key()

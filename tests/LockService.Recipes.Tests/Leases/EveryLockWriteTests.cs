@@ -76,7 +76,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
                 }
 
                 await AssertHeldAsync(one, [.. answers, waiter]);
-                await AssertRenewedAsync(one, change, times: 2);
+                await AssertRenewedAsync(one, change, scene, times: 2);
             }
         );
 
@@ -106,7 +106,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         }
 
         await AssertHeldAsync(instance, [answer, waiter]);
-        await AssertRenewedAsync(instance, change, times: 1);
+        await AssertRenewedAsync(instance, change, scene, times: 1);
         if (IsKeyed(change))
         {
             await AssertRepeatedAsync(instance, change, scene, answer);
@@ -123,7 +123,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         }
 
         LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, s_never));
-        var scene = new Scene(held, null);
+        var scene = new Scene(held, null, (await instance.Direct.HolderAsync("l")).Version);
         switch (change)
         {
             case Change.Acquire or Change.KeyedAcquire:
@@ -212,12 +212,11 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
     }
 
     /// <summary>Asserts that the lease's znode was written exactly once per renewal.</summary>
-    private static async Task AssertRenewedAsync(TestInstance instance, Change change, int times)
+    private static async Task AssertRenewedAsync(TestInstance instance, Change change, Scene scene, int times)
     {
         if (change is Change.Renewal)
         {
-            string holder = Assert.Single(await instance.Direct.ContendersAsync("l"));
-            Assert.Equal(times, (await instance.Direct.ExistsAsync($"{Directory}/{holder}"))!.Value.Version);
+            Assert.Equal(scene.Version + times, (await instance.Direct.HolderAsync("l")).Version);
         }
     }
 
@@ -259,7 +258,8 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
     /// <summary>The state before the write under test.</summary>
     /// <param name="Held">The lease that was granted during the setup.</param>
     /// <param name="Waiter">The request that waits for its release.</param>
-    private sealed record Scene(LockGrant? Held, Task<string>? Waiter);
+    /// <param name="Version">The version of the lease's znode. It is not 0 after a slow acquire, which renews its lease.</param>
+    private sealed record Scene(LockGrant? Held, Task<string>? Waiter, int Version = 0);
 
     public sealed class Sampled(ZooKeeperFixture zookeeper, ITestOutputHelper output)
         : EveryLockWriteTests(zookeeper, Losses.Sample(output));

@@ -22,28 +22,28 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async ValueTask DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Release_with_fifty_waiters_causes_no_thundering_herd_of_requests()
-    {
-        // This instance runs no background tasks, whose requests would be counted too.
-        await using TestInstance here = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
-        LockRecipe locks = here.Locks;
-        LockRecipe other = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
-        using var leaving = new CancellationTokenSource();
-        Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
-        await _instances.QueueIsAsync("report", 51);
-        int before = Requests();
+    public Task Release_with_fifty_waiters_causes_no_thundering_herd_of_requests() =>
+        Scenario.RunAsync(async site =>
+        {
+            // This instance runs no background tasks, whose requests would be counted too.
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination here = site.StartWithoutUpkeep(network: network);
+            LockRecipe locks = here.Locks;
+            LockRecipe other = site.Start().Locks;
+            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            using var leaving = new CancellationTokenSource();
+            Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
+            await site.Observer.QueueIsAsync("report", 51);
+            int before = network.Requests;
 
-        await other.ReleaseAsync("report", held.LeaseId);
-        await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
+            await other.ReleaseAsync("report", held.LeaseId);
+            await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
 
-        // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
-        Assert.InRange(Requests() - before, 1, 12);
-        await leaving.CancelAsync();
-        await _instances.QueueIsAsync("report", 1);
-
-        int Requests() => here.Proxy.Requests.Count(request => request.Xid > 0);
-    }
+            // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
+            Assert.InRange(network.Requests - before, 1, 12);
+            await leaving.CancelAsync();
+            await site.Observer.QueueIsAsync("report", 1);
+        });
 
     [Theory]
     [InlineData(45, true)]

@@ -9,13 +9,6 @@ namespace LockService.Recipes.Tests.Leases;
 /// <summary>Many clients contend for one lock through several instances. Mutual exclusion must hold, and tokens must increase.</summary>
 public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>
-    /// A rejection is correct only if another client had the lock, but that client's grant response may arrive later than the rejection.
-    /// This is how long the test waits for such a response. It is shorter than the 8 s run, so that a wrong rejection times out while the
-    /// test is running.
-    /// </summary>
-    private static readonly TimeSpan s_answer = TimeSpan.FromSeconds(3);
-
     private TestInstances _instances = null!;
 
     public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zooKeeper);
@@ -155,17 +148,13 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                         {
                             // A rejection is valid only if another client held the lock or was granted it during this call. The response to
                             // that grant may still be in flight, so wait for it.
-                            await Eventually.TrueAsync(
-                                "a client was granted the lock that was reported as held",
-                                () =>
+                            await Eventually.TrueAsync("a client was granted the lock that was reported as held", () =>
+                            {
+                                lock (gate)
                                 {
-                                    lock (gate)
-                                    {
-                                        return !wasFree || grants > grantsBefore;
-                                    }
-                                },
-                                s_answer
-                            );
+                                    return !wasFree || grants > grantsBefore;
+                                }
+                            });
                         }
                     }
                 })

@@ -40,38 +40,42 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Uncontended_acquire_and_release_take_one_request_each()
-    {
-        // This instance runs no background tasks, so all its requests are the test's.
-        await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockRecipe locks = instance.Locks;
-        LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        await locks.ReleaseAsync("report", first.LeaseId);
-        int before = instance.Proxy.Requests.Count(request => request.Xid > 0);
+    public Task Uncontended_acquire_and_release_take_one_request_each() =>
+        Scenario.RunAsync(async site =>
+        {
+            // This instance runs no background tasks, so all its requests are the test's.
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LockRecipe locks = instance.Locks;
+            LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            await locks.ReleaseAsync("report", first.LeaseId);
+            int before = network.Requests;
 
-        LockGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        await locks.ReleaseAsync("report", second.LeaseId);
+            LockGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            await locks.ReleaseAsync("report", second.LeaseId);
 
-        Assert.Equal(2, instance.Proxy.Requests.Count(request => request.Xid > 0) - before);
-        Assert.True(second.FencingToken > first.FencingToken);
-    }
+            Assert.Equal(2, network.Requests - before);
+            Assert.True(second.FencingToken > first.FencingToken);
+        });
 
     [Fact]
-    public async Task Renewal_through_the_granting_instance_takes_one_request()
-    {
-        // This instance runs no background tasks, so all its requests are the test's.
-        await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockRecipe locks = instance.Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        int before = instance.Proxy.Requests.Count(request => request.Xid > 0);
+    public Task Renewal_through_the_granting_instance_takes_one_request() =>
+        Scenario.RunAsync(async site =>
+        {
+            // This instance runs no background tasks, so all its requests are the test's.
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LockRecipe locks = instance.Locks;
+            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            int before = network.Requests;
 
-        LockGrant? once = await locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
-        LockGrant? again = await locks.RenewAsync("report", grant.LeaseId, null, default);
+            LockGrant? once = await locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
+            LockGrant? again = await locks.RenewAsync("report", grant.LeaseId, null, default);
 
-        Assert.Equal(2, instance.Proxy.Requests.Count(request => request.Xid > 0) - before);
-        Assert.Equal((grant.FencingToken, TimeSpan.FromSeconds(60)), (once!.FencingToken, once.Ttl));
-        Assert.Equal((grant.FencingToken, TimeSpan.FromSeconds(60)), (again!.FencingToken, again.Ttl));
-    }
+            Assert.Equal(2, network.Requests - before);
+            Assert.Equal((grant.FencingToken, TimeSpan.FromSeconds(60)), (once!.FencingToken, once.Ttl));
+            Assert.Equal((grant.FencingToken, TimeSpan.FromSeconds(60)), (again!.FencingToken, again.Ttl));
+        });
 
     [Fact]
     public async Task Lock_cached_as_free_is_not_granted_when_another_instance_holds_it()

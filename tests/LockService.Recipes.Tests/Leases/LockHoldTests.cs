@@ -27,16 +27,17 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async ValueTask DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Ttl_is_capped_to_the_maximum_hold_time()
-    {
-        LockRecipe locks = _instances.Start().Locks;
+    public Task Ttl_is_capped_to_the_maximum_hold_time() =>
+        Scenario.RunAsync(async site =>
+        {
+            LockRecipe locks = site.Start().Locks;
 
-        LockGrant grant = await TestInstances.GrantedAsync(
-            locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
-        );
+            LockGrant grant = await TestInstances.GrantedAsync(
+                locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
+            );
 
-        Assert.Equal(TimeSpan.FromSeconds(4), grant.Ttl);
-    }
+            Assert.Equal(TimeSpan.FromSeconds(4), grant.Ttl);
+        });
 
     [Fact]
     [Trait("Category", "Integration")]
@@ -223,9 +224,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task Reacquire_can_extend_the_ttl()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(
-            locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(5) }, default)
-        );
+        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         LockGrant again = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2), LeaseId = held.LeaseId }, default)
@@ -262,6 +261,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
         AcquireOptions again = s_try with { LeaseId = held.LeaseId };
+        int version = (await instance.Direct.HolderAsync("report")).Version;
         Task struck = instance.Proxy.DropNextReply(RequestKind.Multi);
 
         await TestInstances.GrantedAsync(
@@ -269,8 +269,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         );
 
         await Eventually.CompletesAsync("the fault struck", struck);
-        string name = Assert.Single(await instance.Direct.ContendersAsync("report"));
-        Assert.Equal(1, (await instance.Direct.ExistsAsync($"/lockservice/locks/report/{name}"))!.Value.Version);
+        Assert.Equal(version + 1, (await instance.Direct.HolderAsync("report")).Version);
         KeyedRequest repeated = TestKeys.Request("k");
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = repeated }, default));
         Assert.False(repeated.Replayed, "A renewal has left an idempotency record.");

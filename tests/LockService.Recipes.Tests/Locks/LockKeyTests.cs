@@ -194,12 +194,12 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     public async Task Late_retry_does_not_shorten_a_lease_that_was_renewed_for_longer()
     {
         Coordination instance = _instances.Start();
-        LockGrant first = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), s_never);
+        LockGrant first = await GrantedAsync(instance, "k");
+        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
 
-        LockGrant again = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), s_never);
+        LockGrant again = await GrantedAsync(instance, "k");
+        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
 
         Assert.Equal(TimeSpan.FromSeconds(60), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(60), renewed!.Ttl);

@@ -253,22 +253,23 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task Draining_fails_the_waiters_and_removes_them_from_the_queue()
-    {
-        Coordination draining = _instances.Start();
-        LockRecipe other = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
-        Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+    public Task Draining_fails_the_waiters_and_removes_them_from_the_queue() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination draining = site.Start();
+            LockRecipe other = site.Start().Locks;
+            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
+            await site.Observer.QueueIsAsync("report", 2);
 
-        draining.Drain();
+            draining.Drain();
 
-        await Assert.ThrowsAsync<DrainingException>(() => waiting);
-        Assert.IsType<AcquireResult.Held>(await draining.Locks.AcquireAsync("report", s_try, default));
-        await TestInstances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
-        await _instances.QueueIsAsync("report", 1);
-        Assert.NotNull(await draining.Locks.RenewAsync("report", held.LeaseId, null, default));
-    }
+            await Assert.ThrowsAsync<DrainingException>(() => waiting);
+            Assert.IsType<AcquireResult.Held>(await draining.Locks.AcquireAsync("report", s_try, default));
+            await TestInstances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
+            await site.Observer.QueueIsAsync("report", 1);
+            Assert.NotNull(await draining.Locks.RenewAsync("report", held.LeaseId, null, default));
+        });
 
     [Fact]
     public Task Draining_instance_still_grants_a_free_lock() =>

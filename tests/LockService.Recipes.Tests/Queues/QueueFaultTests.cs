@@ -90,14 +90,15 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await PrepareAsync(instance);
-        Task swallowed = instance.Proxy.SwallowNextReply(RequestKind.Multi);
+        Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
+        instance.Proxy.Refuse();
         using var leaving = new CancellationTokenSource();
         Task<IReadOnlyList<LeasedMessage>> gone = instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, leaving.Token);
-        await Eventually.CompletesAsync("it is taken", swallowed);
+        await Eventually.CompletesAsync("it is taken", dropped);
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
-        instance.Proxy.Cut();
+        instance.Proxy.Admit();
 
         Assert.Equal(1, Assert.Single(await DequeueAsync(instance)).DeliveryCount);
     }

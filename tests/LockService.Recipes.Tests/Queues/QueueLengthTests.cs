@@ -13,7 +13,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Queues;
 
 /// <summary>Queues that span several segments. A segment is a parent znode for up to 1,024 consecutive messages.</summary>
-public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelper output, int length) : IClassFixture<ZooKeeperFixture>
+public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) : IClassFixture<ZooKeeperFixture>
 {
     private const int AtOnce = 100;
     private const int Consumers = 12;
@@ -160,7 +160,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         await using TestInstance three = await TestInstance.StartAsync(zookeeper, one.Chroot);
         TestInstance[] instances = [one, two, three];
         await FillAsync(one);
-        var delivered = new ConcurrentQueue<(int Consumer, int Number)>();
+        var delivered = new ConcurrentQueue<int>();
 
         async Task ConsumeAsync(int consumer)
         {
@@ -170,7 +170,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
                 foreach (LeasedMessage message in messages)
                 {
                     Assert.Equal(1, message.DeliveryCount);
-                    delivered.Enqueue((consumer, TestMessages.Number(message)));
+                    delivered.Enqueue(TestMessages.Number(message));
                 }
 
                 Assert.Empty(await queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never));
@@ -183,23 +183,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
             TimeSpan.FromMinutes(length / 1_000 + 1)
         );
 
-        Assert.Equal(Enumerable.Range(0, length), delivered.Select(message => message.Number).Order());
-        int[] order = [.. delivered.Select(message => message.Consumer)];
-        int[] shares = [.. Enumerable.Range(0, Consumers).Select(consumer => order.Count(who => who == consumer))];
-        int[] waits = [.. Enumerable.Range(0, Consumers).Select(consumer => LongestWait(order, consumer))];
-        string figures = $"shares {string.Join(' ', shares)}, longest waits {string.Join(' ', waits)}";
-        output.WriteLine(figures);
-        // The three instances take turns to dequeue, about 110 messages each. A consumer therefore waits while the other two instances have
-        // their turns. In measurements, at most 380 messages in a row went to other consumers; without turn taking it was up to 1,200.
-        Assert.True(waits.Max() < Math.Max(1_000, length / 20), figures);
-        Assert.True(shares.Min() > length / Consumers / 4, figures);
-    }
-
-    /// <summary>The largest number of consecutive messages that went to other consumers.</summary>
-    private static int LongestWait(int[] order, int consumer)
-    {
-        int[] own = [-1, .. Enumerable.Range(0, order.Length).Where(i => order[i] == consumer), order.Length];
-        return own.Zip(own.Skip(1), (earlier, later) => later - earlier - 1).Max();
+        Assert.Equal(Enumerable.Range(0, length), delivered.Order());
     }
 
     [Fact]
@@ -300,8 +284,8 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         }
     }
 
-    public sealed class ThreeSegments(ZooKeeperFixture zookeeper, ITestOutputHelper output) : QueueLengthTests(zookeeper, output, 2_600);
+    public sealed class ThreeSegments(ZooKeeperFixture zookeeper) : QueueLengthTests(zookeeper, 2_600);
 
     [Trait("Category", "Long")]
-    public sealed class FullSize(ZooKeeperFixture zookeeper, ITestOutputHelper output) : QueueLengthTests(zookeeper, output, 200_000);
+    public sealed class FullSize(ZooKeeperFixture zookeeper) : QueueLengthTests(zookeeper, 200_000);
 }

@@ -1,4 +1,6 @@
+using LockService.Recipes;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -10,6 +12,9 @@ namespace LockService.Store.Tests.Commit;
 public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly TimeSpan s_shortDeadline = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An outage in virtual time that outlasts the default store deadline, but not the session.</summary>
+    private static readonly TimeSpan s_outage = TimeSpan.FromSeconds(4);
 
     [Theory]
     [InlineData(Loss.Reply)]
@@ -97,41 +102,46 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
     }
 
     [Fact]
-    public async Task Write_unresolved_at_its_deadline_is_reported_as_unknown_and_later_as_committed()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
-        await ReconnectAsync(instance);
-        var unclaimed = new TaskCompletionSource<CommitResult>();
-        Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
-        instance.Proxy.Refuse();
+    public Task Write_unresolved_at_its_deadline_is_reported_as_unknown_and_later_as_committed() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
+            var unclaimed = new TaskCompletionSource<CommitResult>();
+            network.DropNextReply(RequestKind.Multi);
+            network.Refuse(s_outage);
 
-        Task<CommitResult> write = instance.CommitAsync(
-            new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent)
-        );
-        await dropped;
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
-        Assert.False(unclaimed.Task.IsCompleted);
+            Task<CommitResult> write = pipelines.CommitAsync(
+                new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent),
+                default
+            );
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
+            Assert.False(unclaimed.Task.IsCompleted);
 
-        await ReconnectAsync(instance);
-        CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);
-        Assert.Equal((await instance.Direct.ExistsAsync("/n"))!.Value.CreatedZxid, result.Zxid);
-    }
+            CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);
+            Assert.Equal((await site.Observer.ExistsAsync("/n"))!.Value.CreatedZxid, result.Zxid);
+        });
 
     [Fact]
-    public async Task Lost_write_that_was_reported_as_unknown_is_not_resent()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
-        await ReconnectAsync(instance);
-        Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
-        instance.Proxy.Refuse();
+    public Task Lost_write_that_was_reported_as_unknown_is_not_resent() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
+            network.CutBeforeForwarding(RequestKind.Multi);
+            network.Refuse(s_outage);
 
-        Task<CommitResult> write = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
-        await cut;
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
+            Task<CommitResult> write = pipelines.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent), default);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
 
-        await ReconnectAsync(instance);
-        Assert.Null(await instance.Direct.ExistsAsync("/a"));
-    }
+            await site.PassAsync(2 * s_outage);
+            Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
+            Assert.Null(await site.Observer.ExistsAsync("/a"));
+        });
 
     [Fact]
     public async Task Lost_batch_has_an_unknown_outcome_if_its_sequence_znode_was_deleted_and_later_writes_commit()

@@ -44,7 +44,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         await IsRefusingAsync(instance);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.AcquireAsync("l", s_try, default));
 
-        string error = Assert.Single(_log.GetSnapshot(), line => line.Level == LogLevel.Error).Message;
+        string error = Assert.Single(_log.GetSnapshot(), IsErrorOtherThanOutage).Message;
         Assert.Contains(_one.ConnectString, error, StringComparison.Ordinal);
         Assert.Contains(proxy.ConnectString, error, StringComparison.Ordinal);
     }
@@ -57,7 +57,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
 
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, default));
 
-        Assert.DoesNotContain(_log.GetSnapshot(), line => line.Level == LogLevel.Error);
+        Assert.DoesNotContain(_log.GetSnapshot(), IsErrorOtherThanOutage);
     }
 
     [Fact]
@@ -214,6 +214,10 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         Assert.Single((await instance.Locks.GetAsync("l", default)).Holders);
     }
 
+    /// <summary>A slow start is logged as an outage.</summary>
+    private static bool IsErrorOtherThanOutage(FakeLogRecord line) =>
+        line.Level == LogLevel.Error && line.Category != typeof(OutageLog).FullName;
+
     private static async Task IsRefusingAsync(Coordination instance)
     {
         await Eventually.TrueAsync("the instance refuses to serve", () => instance.Refusal is not null);
@@ -226,6 +230,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         var options = new CoordinationOptions
         {
             ZooKeeper = ConnectString.Parse(servers),
+            SessionTimeout = TestTimeouts.Session,
             StoreDeadline = TimeSpan.FromSeconds(40),
             EnsembleCheckInterval = TimeSpan.FromMilliseconds(50),
         };

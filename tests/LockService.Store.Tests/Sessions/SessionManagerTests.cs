@@ -19,10 +19,9 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
             StoreDeadline = TimeSpan.FromMinutes(1),
         };
         await using var sessions = SessionManager.Connect(options, TimeProvider.System, NullLoggerFactory.Instance);
-        ZooKeeperClient client = await sessions.ConnectedAsync(default);
         await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
         TimeSpan before = sessions.Outages.Total;
-        Task lost = client.Status.Next;
+        Task lost = sessions.Current.Status.Next;
 
         // The stalled connection stays silent until the client's read timeout, and the client then reconnects
         // within milliseconds. So the outage is long only if the silent time before the timeout is counted too.

@@ -169,6 +169,39 @@ public sealed class TurnTakingTests
             }
         });
 
+    [Fact]
+    public Task No_consumer_of_a_long_queue_waits_for_1000_messages_of_the_other_consumers() =>
+        Scenario.RunAsync(async site =>
+        {
+            const int messages = 2_600;
+            const int consumers = 12;
+            Coordination[] instances = site.StartDistant(3, latencyMs: 1);
+            for (int i = 0; i < messages; i += 100)
+            {
+                await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
+            }
+
+            var receivers = new List<int>();
+            await Task.WhenAll(Enumerable.Range(0, consumers).Select(ConsumeAsync));
+
+            for (int consumer = 0; consumer < consumers; consumer++)
+            {
+                int[] own = [.. Enumerable.Range(0, messages).Where(i => receivers[i] == consumer)];
+                Assert.InRange(own.Length, messages / consumers / 4, messages);
+                Assert.InRange(own.Prepend(-1).Zip(own.Append(messages), (earlier, later) => later - earlier).Max(), 1, 1_000);
+            }
+
+            async Task ConsumeAsync(int consumer)
+            {
+                QueueRecipe queues = instances[consumer % instances.Length].Queues;
+                while (await queues.DequeueAsync("q", 5, TimeSpan.Zero, TimeSpan.FromHours(1), null, default) is { Count: > 0 } leased)
+                {
+                    receivers.AddRange(Enumerable.Repeat(consumer, leased.Count));
+                    await queues.AckAsync("q", [.. leased.Select(message => message.LeaseId)], default);
+                }
+            }
+        });
+
     private static Task ContendAsync(string kind, int count, double latencyMs, int seconds) =>
         Scenario.RunAsync(async site =>
         {

@@ -61,10 +61,9 @@ public sealed class FrameConnectionTests : IDisposable
     [Fact]
     public async Task Trickled_bytes_do_not_extend_the_handshake_deadline()
     {
-        TimeSpan opening = TimeSpan.FromMilliseconds(500);
         var server = new ServerAddress("localhost", (IPEndPoint)_listener.LocalEndpoint);
         using var connection = new FrameConnection(server, 1024, TimeProvider.System);
-        connection.Open(opening, opening, tls: null);
+        connection.Open(connecting: TimeSpan.FromSeconds(30), opening: TimeSpan.FromMilliseconds(500), tls: null);
         using TcpClient accepted = await _listener.AcceptTcpClientAsync();
         using var stop = new CancellationTokenSource();
         Task trickling = TrickleAsync(accepted.GetStream(), stop.Token);
@@ -74,7 +73,7 @@ public sealed class FrameConnectionTests : IDisposable
 
         // Without a total deadline, the announced 1024 bytes would take about 50 s to arrive.
         Assert.Equal(SocketError.TimedOut, failure.SocketErrorCode);
-        Assert.InRange(TimeProvider.System.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        Assert.InRange(TimeProvider.System.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(30));
         await stop.CancelAsync();
         await trickling;
     }

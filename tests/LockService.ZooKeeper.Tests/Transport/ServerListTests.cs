@@ -59,11 +59,12 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void Hanging_DNS_lookup_times_out()
+    public async Task Hanging_DNS_lookup_times_out()
     {
-        using var release = new ManualResetEventSlim();
+        // Not disposed of, because a lookup's thread may start after the test has ended.
+        var release = new ManualResetEventSlim();
         bool hangs = false;
-        ServerList servers = Servers("a:1", _ =>
+        ServerList servers = ImpatientServers("a:1", _ =>
         {
             if (hangs)
             {
@@ -72,12 +73,12 @@ public sealed class ServerListTests
 
             return [s_one];
         });
-        Next(servers);
+        await Eventually.TrueAsync("the address is known", () => Record.Exception(() => Next(servers)) is null);
 
         hangs = true;
 
         Assert.Equal(s_one, Next(servers).Server.EndPoint.Address);
-        SocketException failure = Assert.Throws<SocketException>(() => Next(Servers("b:1", _ =>
+        SocketException failure = Assert.Throws<SocketException>(() => Next(ImpatientServers("b:1", _ =>
                 {
                     release.Wait();
                     return [];
@@ -91,7 +92,7 @@ public sealed class ServerListTests
     {
         var answers = new SemaphoreSlim(0);
         int lookups = 0;
-        ServerList servers = Servers("a:1", _ =>
+        ServerList servers = ImpatientServers("a:1", _ =>
         {
             Interlocked.Increment(ref lookups);
             answers.Wait();
@@ -120,6 +121,10 @@ public sealed class ServerListTests
     }
 
     private static ServerList Servers(string text, Func<string, IPAddress[]> system) =>
+        new(ConnectString.Parse(text).Servers, new NameResolver(system, Eventually.DefaultDeadline));
+
+    /// <summary>A list that soon stops waiting for a lookup.</summary>
+    private static ServerList ImpatientServers(string text, Func<string, IPAddress[]> system) =>
         new(ConnectString.Parse(text).Servers, new NameResolver(system, TimeSpan.FromMilliseconds(200)));
 
     private static (ServerAddress Server, bool Ended) Next(ServerList servers)

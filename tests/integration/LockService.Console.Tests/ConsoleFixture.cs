@@ -31,14 +31,12 @@ public sealed class ConsoleFixture : IAsyncLifetime
         await File.WriteAllTextAsync(keys, JsonSerializer.Serialize(new { principals = new[] { Ada.Entry, Bob.Entry } }));
         Clock = new ScreenshotClock(_directory.FullName);
         Clock.Set(TimeSpan.Zero);
-        _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        _service = await ServiceProcess.StartPatientAsync(
             "",
             Clock.Environment,
             [
                 $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}",
                 $"--LockService:KeyFile={keys}",
-                "--LockService:StoreDeadlineMs=20000",
                 // The service also serves its paths without the prefix, and most tests use those.
                 "--LockService:PathBase=/shard-a",
             ]
@@ -46,6 +44,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
         await _service.ReadyAsync();
         Ada.Http = Bob.Http = _service.Http;
         Link = new Link(_service.Address.Port);
+        Assertions.SetDefaultExpectTimeout(ConsoleWindow.Deadline);
         _playwright = await Playwright.CreateAsync();
         // Use the installed Chromium instead of downloading one.
         _browser = await _playwright.Chromium.LaunchAsync(

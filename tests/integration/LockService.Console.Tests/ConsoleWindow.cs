@@ -11,7 +11,7 @@ namespace LockService.Console.Tests;
 internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 {
     /// <summary>In milliseconds. Generous, so that a loaded machine does not fail a test.</summary>
-    private const float Deadline = 90_000;
+    internal const float Deadline = 90_000;
 
     private readonly ConcurrentQueue<string> _errors = new();
 
@@ -54,7 +54,7 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
     /// <summary>Waits until the view has this text somewhere.</summary>
     internal Task SeeAsync(string text) => See(Main.GetByText(text).First);
 
-    internal static Task See(ILocator what) => Assertions.Expect(what).ToBeVisibleAsync(new() { Timeout = Deadline });
+    internal static Task See(ILocator what) => Assertions.Expect(what).ToBeVisibleAsync();
 
     internal Task PressAsync(string button) => Main.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
 

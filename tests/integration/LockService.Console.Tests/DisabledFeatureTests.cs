@@ -10,8 +10,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
     [Fact]
     public async Task Console_shows_the_stable_core_hides_disabled_features_and_shows_no_errors()
     {
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync(
             "",
             "--LockService:Store=memory",
             "--LockService:DisabledFeatures=all"
@@ -27,11 +26,12 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
             await window.Page.Locator("nav a").AllTextContentsAsync()
         );
         Assert.DoesNotContain("Preview", await window.Page.Locator("nav").TextContentAsync(), StringComparison.Ordinal);
-        (await service.Http.PostAsync(new Uri("/v1/counters/invoices/increment", UriKind.Relative), null)).Dispose();
+        using HttpResponseMessage added = await service.Http.PostAsync(new Uri("/v1/counters/invoices/increment", UriKind.Relative), null);
+        added.EnsureSuccessStatusCode();
         await window.GoAsync("");
         await Assertions
             .Expect(window.Main.Locator(".totals a"))
-            .ToHaveTextAsync(["Locks 0", "Counters 1", "Queues 0"], new() { Timeout = 90_000, UseInnerText = true });
+            .ToHaveTextAsync(["Locks 0", "Counters 1", "Queues 0"], new() { UseInnerText = true });
         await window.SeeAsync("No problems found");
         await window.GoAsync("groups/workers");
         await window.SeeAsync("LockService:DisabledFeatures");

@@ -33,7 +33,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await window.Main.GetByLabel("Sort order").SelectOptionAsync("Most waiters");
         ILocator first = window.Page.Locator(".row").First;
-        await Assertions.Expect(first).ToContainTextAsync("1 waiter", new() { Timeout = 90_000 });
+        await Assertions.Expect(first).ToContainTextAsync("1 waiter");
         await window.Main.GetByLabel("Name prefix").PressAsync("ArrowDown");
         await window.Page.Keyboard.PressAsync("Enter");
 
@@ -214,11 +214,11 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await window.PressAsync("By folder");
         await window.SeeAsync("folder/total");
-        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1, new() { Timeout = 90_000 });
+        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1);
         await window.PressAsync("folder/north/");
 
         await window.SeeAsync("folder/north/shop");
-        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1, new() { Timeout = 90_000 });
+        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1);
     }
 
     [Fact]
@@ -245,7 +245,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.SeeAsync("search:a");
         await window.SeeAsync("holds 1 permit");
         await window.SeeAsync("leader");
-        await Assertions.Expect(window.Page.Locator(".log li")).ToHaveCountAsync(3, new() { Timeout = 90_000 });
+        await Assertions.Expect(window.Page.Locator(".log li")).ToHaveCountAsync(3);
     }
 
     [Fact]
@@ -295,7 +295,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
         fixture.Link.Open();
 
         await ConsoleWindow.See(window.Main.GetByText("42", new() { Exact = true }));
-        await Assertions.Expect(window.Page.GetByText("The service is unreachable.")).ToBeHiddenAsync(new() { Timeout = 90_000 });
+        await Assertions.Expect(window.Page.GetByText("The service is unreachable.")).ToBeHiddenAsync();
     }
 
     [Fact]

@@ -9,7 +9,6 @@ namespace LockService.Console.Tests;
 public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) : IClassFixture<OpenService>, IAsyncLifetime
 {
     private const int ScreenHeight = 1080;
-    private const float TimeoutMs = 90_000;
 
     private IPage _page = null!;
 
@@ -21,7 +20,7 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
                 ViewportSize = new() { Width = 1280, Height = ScreenHeight },
             }
         );
-        _page.SetDefaultTimeout(TimeoutMs);
+        _page.SetDefaultTimeout(ConsoleWindow.Deadline);
         await _page.GotoAsync(new Uri(service.Process.Address, "/swagger").ToString());
     }
 
@@ -48,7 +47,7 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
 
         foreach (string id in (string[])["acquireLock", "renewLock", "releaseLock", "incrementCounter", "enqueueMessages"])
         {
-            await Assertions.Expect(OperationOf($"Start_here-{id}")).ToBeInViewportAsync(new() { Ratio = 1, Timeout = TimeoutMs });
+            await Assertions.Expect(OperationOf($"Start_here-{id}")).ToBeInViewportAsync(new() { Ratio = 1 });
         }
     }
 
@@ -134,7 +133,7 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
     public async Task Key_entered_under_Authorize_is_sent()
     {
         await _page.GotoAsync($"http://127.0.0.1:{fixture.Link.Port}/shard-a/swagger");
-        await Assertions.Expect(_page.Locator(".info .url")).ToHaveTextAsync("/shard-a/openapi.yaml", new() { Timeout = TimeoutMs });
+        await Assertions.Expect(_page.Locator(".info .url")).ToHaveTextAsync("/shard-a/openapi.yaml");
         await _page.Locator(".auth-wrapper .authorize").ClickAsync();
         await _page.Locator(".auth-container input").FillAsync(fixture.Ada.Key);
         await _page.Locator(".auth-container button.authorize").ClickAsync();
@@ -161,7 +160,7 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
         {
             await _page.Locator(".operation-filter-input").FillAsync(phrase);
 
-            await Assertions.Expect(OperationOf(hidden)).ToHaveCountAsync(0, new() { Timeout = TimeoutMs });
+            await Assertions.Expect(OperationOf(hidden)).ToHaveCountAsync(0);
             await ConsoleWindow.See(OperationOf(found));
         }
     }
@@ -205,8 +204,8 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
 
         await operation.GetByRole(AriaRole.Button, new() { Name = "Execute" }).ClickAsync();
         ILocator response = operation.Locator(".live-responses-table tbody");
-        await Assertions.Expect(response.Locator(".response-col_status")).ToContainTextAsync(status, new() { Timeout = TimeoutMs });
-        await Assertions.Expect(response).ToContainTextAsync(text, new() { Timeout = TimeoutMs });
+        await Assertions.Expect(response.Locator(".response-col_status")).ToContainTextAsync(status);
+        await Assertions.Expect(response).ToContainTextAsync(text);
     }
 
     private ILocator OperationOf(string id) => _page.Locator($"#operations-{id}");
@@ -221,7 +220,7 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
     {
         ILocator operation = _page.Locator(".opblock-tag-section").Nth(tag).Locator(".opblock").Nth(position);
         ILocator summary = operation.Locator(".opblock-summary-control");
-        await Assertions.Expect(summary).ToContainTextAsync(verb, new() { Timeout = TimeoutMs });
+        await Assertions.Expect(summary).ToContainTextAsync(verb);
         await summary.ClickAsync();
         await ExecuteAsync(operation, name: null, status, text);
         Assert.InRange((await operation.BoundingBoxAsync())!.Height, 1, ScreenHeight);
@@ -236,12 +235,7 @@ public sealed class OpenService : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Process = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            "",
-            "--LockService:Store=memory",
-            "--LockService:StoreDeadlineMs=20000"
-        );
+        Process = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory");
         await Process.ReadyAsync();
     }
 

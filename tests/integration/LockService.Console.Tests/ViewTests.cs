@@ -88,7 +88,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
 
         await Assertions
             .Expect(window.Main.GetByText("3 shared").Filter(new() { Visible = true }))
-            .ToBeInViewportAsync(new() { Ratio = 0.99f, Timeout = 30_000 });
+            .ToBeInViewportAsync(new() { Ratio = 0.99f });
     }
 
     [Fact]
@@ -215,9 +215,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         foreach (string view in (string[])["locks?prefix=stock", "locks/stock:reserve"])
         {
             await window.GoAsync(view);
-            await Assertions
-                .Expect(window.Main.Locator(".chip.bad:visible"))
-                .ToHaveTextAsync(["possible deadlock"], new() { Timeout = 30_000 });
+            await Assertions.Expect(window.Main.Locator(".chip.bad:visible")).ToHaveTextAsync(["possible deadlock"]);
         }
     }
 

@@ -21,8 +21,7 @@ public sealed class ProxiedService : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        string[] settings = ["--LockService:Store=memory", "--LockService:StoreDeadlineMs=20000", PathBase];
-        _service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, "", settings);
+        _service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory", PathBase);
         await _service.ReadyAsync();
         Nginx = await ShippedProxy.StartAsync(ShippedProxy.Nginx, Port);
     }

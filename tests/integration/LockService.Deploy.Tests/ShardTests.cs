@@ -58,12 +58,10 @@ public sealed class ShardTests
     }
 
     private static Task<ServiceProcess> StartInstanceAsync(string pathBase, ZooKeeperServer zooKeeper) =>
-        ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        ServiceProcess.StartPatientAsync(
             zooKeeper.ConnectString,
             $"--LockService:PathBase={pathBase}",
-            "--LockService:SessionTimeoutMs=30000",
-            "--LockService:StoreDeadlineMs=20000"
+            "--LockService:SessionTimeoutMs=30000"
         );
 
     private static Task WaitForStatusAsync(HttpClient shard, HttpStatusCode expected) =>

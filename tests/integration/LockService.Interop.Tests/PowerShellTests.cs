@@ -8,12 +8,7 @@ public sealed class PowerShellTests
     [Fact]
     public async Task Readme_quick_start_works_although_acquire_is_repeated()
     {
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            "",
-            "--LockService:Store=memory",
-            "--LockService:StoreDeadlineMs=20000"
-        );
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory");
         await service.ReadyAsync();
         string readme = await File.ReadAllTextAsync(Repository.File("README.md"));
         string block = readme.Split("```powershell\n")[1].Split("```")[0];

@@ -15,9 +15,8 @@ public sealed class FipsModeTests
             new ZooKeeperServerOptions { SaslUsers = new Dictionary<string, string> { ["locks"] = "secret" } }
         );
         await using var client = new ZooKeeperClient(
-            new ZooKeeperOptions
+            PatientOptions.For(server.ConnectString) with
             {
-                Servers = ConnectString.Parse(server.ConnectString),
                 Credentials = new CredentialOptions { Sasl = new UserPassword("locks", "secret"), AllowPasswordsWithoutTls = true },
             }
         );

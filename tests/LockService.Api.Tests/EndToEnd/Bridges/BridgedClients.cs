@@ -30,8 +30,6 @@ public sealed class BridgedClients : IAsyncLifetime
         Cluster = await Tests.Cluster.StartInProcessAsync(
             await TestServer.StartAnyAsync(),
             2,
-            "--LockService:SessionTimeoutMs=4000",
-            "--LockService:StoreDeadlineMs=20000",
             $"--LockService:Bridges={Mutex}-*=InterProcessMutex:/app/locks,{Lock}-*=kazoo:/app/locks,*=InterProcessReadWriteLock:/app/locks"
         );
         foreach (string library in (string[])[Curator, Mutex, Kazoo, Lock])

@@ -100,7 +100,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     public async Task Bridged_waiter_gets_the_lock_when_the_lease_expires(string library)
     {
         string name = $"{library}-expired";
-        Answer grant = await AcquireAsync(0, name, ttlMs: 1_000);
+        Answer grant = await AcquireAsync(0, name, ttlMs: 10_000);
 
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
 

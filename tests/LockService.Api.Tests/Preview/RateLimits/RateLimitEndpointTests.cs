@@ -17,7 +17,8 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         Assert.Equal(["name", "allowed", "remaining", "retryAfterMs", "resetMs"], taken.Json.Select(member => member.Key));
         Assert.Equal((_name, 7, 0), (taken.Text("name"), taken.Number("remaining"), taken.Number("retryAfterMs")));
         Assert.True((bool)taken.Json["allowed"]!);
-        Assert.Matches($"^\"{_name}\";r=7;t=86400$", taken.Headers["RateLimit"]);
+        Assert.InRange(taken.Number("resetMs"), 86_340_000, 86_400_000);
+        Assert.Equal($"\"{_name}\";r=7;t={(taken.Number("resetMs") + 999) / 1_000}", taken.Headers["RateLimit"]);
         Assert.Equal($"\"{_name}\";q=10;w=86400", taken.Headers["RateLimit-Policy"]);
     }
 
@@ -82,9 +83,10 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         const int WindowMs = 400;
         var passed = new List<(TimeSpan Sent, TimeSpan Answered)>();
         long start = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromMilliseconds(5 * WindowMs))
+        while (TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromMilliseconds(5 * WindowMs) || passed.Count <= Limit)
         {
             TimeSpan sent = TimeProvider.System.GetElapsedTime(start);
+            Assert.True(sent < Eventually.DefaultDeadline, "The limit never became available again.");
             if ((await TakeAsync($$"""{"limit":{{Limit}},"windowMs":{{WindowMs}}}""")).Status == HttpStatusCode.OK)
             {
                 passed.Add((sent, TimeProvider.System.GetElapsedTime(start)));
@@ -94,7 +96,6 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         Assert.All(passed.Zip(passed.Skip(Limit)), pair =>
             Assert.True(pair.Second.Answered - pair.First.Sent >= TimeSpan.FromMilliseconds(WindowMs), $"{pair}")
         );
-        Assert.True(passed.Count > Limit, "The limit never became available again.");
     }
 
     [Fact]

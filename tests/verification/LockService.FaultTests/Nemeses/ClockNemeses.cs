@@ -58,7 +58,7 @@ internal static class ClockNemeses
                 await InstanceNemeses.RestartAsync([instance], i => i.KillAsync(), TimeSpan.Zero, endEarly, WallClock.OffBy(offset));
                 processId = instance.Process?.ProcessId ?? 0;
                 await FirstResponseAsync(instance, endEarly);
-                await Nemesis.HoldAsync(time, endEarly);
+                await Nemesis.HoldFaultAsync(time, endEarly);
             }
             finally
             {

@@ -25,11 +25,12 @@ public sealed class ClusterProbe : IAsyncLifetime
     public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 
     /// <summary>
-    /// Injects a fault, ends it as soon as <paramref name="effect"/> has observed it, and waits for the cluster to recover.
+    /// Injects a fault, keeps it until <paramref name="effect"/> has observed it, and waits for the cluster to recover.
     /// </summary>
     internal async Task StrikeAsync(INemesis nemesis, Func<Task> effect, int seed = 1)
     {
         using var endEarly = new CancellationTokenSource();
+        Nemesis.LastsUntilEnded.Value = true;
         Task strike = nemesis.StrikeAsync(Cluster, new Random(seed), endEarly.Token);
         try
         {

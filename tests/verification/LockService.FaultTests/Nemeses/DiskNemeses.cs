@@ -48,7 +48,7 @@ internal static class DiskNemeses
         try
         {
             await Task.WhenAll(servers.Select(server => RunAsync("prlimit", $"--pid={server.ProcessId}", "--fsize=0:")));
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {
@@ -67,7 +67,7 @@ internal static class DiskNemeses
         Process[] tracers = [.. servers.Where(server => server.IsRunning && !server.HasEnded).Select(server => Trace(server, delay))];
         try
         {
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {

@@ -114,7 +114,7 @@ internal static class InstanceNemeses
         try
         {
             await Task.WhenAll(instances.Select(end));
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {
@@ -134,7 +134,7 @@ internal static class InstanceNemeses
         await process.FreezeAsync();
         try
         {
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {

@@ -141,7 +141,7 @@ internal static class LinkNemeses
         try
         {
             Array.ForEach([.. links], fault);
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {

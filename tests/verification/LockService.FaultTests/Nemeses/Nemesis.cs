@@ -8,6 +8,9 @@ namespace LockService.FaultTests.Nemeses;
 /// <param name="Strike">Injects the fault and undoes it.</param>
 internal sealed record Nemesis(string Kind, NemesisTarget Target, Func<FaultCluster, Random, CancellationToken, Task> Strike) : INemesis
 {
+    /// <summary>Set by a test that ends a fault itself, so that the fault cannot end before a slow machine has shown its effect.</summary>
+    internal static AsyncLocal<bool> LastsUntilEnded { get; } = new();
+
     /// <inheritdoc/>
     public bool EndsService { get; init; }
 
@@ -20,6 +23,10 @@ internal sealed record Nemesis(string Kind, NemesisTarget Target, Func<FaultClus
     /// <summary>Waits for the given time, or returns early without throwing if cancelled.</summary>
     internal static async Task HoldAsync(TimeSpan time, CancellationToken endEarly) =>
         await Task.Delay(time, TimeProvider.System, endEarly).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Waits while a fault is active. Unless the time is zero, <see cref="LastsUntilEnded"/> overrides it.</summary>
+    internal static Task HoldFaultAsync(TimeSpan time, CancellationToken endEarly) =>
+        HoldAsync(LastsUntilEnded.Value && time > TimeSpan.Zero ? Timeout.InfiniteTimeSpan : time, endEarly);
 
     /// <summary>Returns a random duration in the given range.</summary>
     internal static TimeSpan Between(Random random, double fromSeconds, double toSeconds) =>

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Text.Json;
 using LockService.FaultTests.Clusters;
+using LockService.FaultTests.Directed;
 using LockService.Testing;
 using Xunit;
 
@@ -131,23 +131,24 @@ public sealed class NemesisTests(ClusterProbe probe)
         for (int seed = 5; !done && seed < 15; seed++)
         {
             string counter = $"dropped-{seed}";
-            int acknowledged = await CountUntilDroppedAsync(counter, seed);
+            (int acknowledged, bool wasDropped) = await CountUntilDroppedAsync(counter, seed);
             await probe.RecoveredAsync();
             long value = await ValueAsync(counter);
             Assert.InRange(value, acknowledged, acknowledged + 1);
-            done = value == acknowledged + 1;
+            done = wasDropped && value == acknowledged + 1;
         }
 
         Assert.True(done, "None of the ten dropped responses belonged to an applied request.");
     }
 
-    /// <summary>Increments a counter until a response is lost or the fault ends.</summary>
-    /// <returns>The number of acknowledged increments.</returns>
-    private async Task<int> CountUntilDroppedAsync(string counter, int seed)
+    /// <summary>Increments a counter until a response is lost, an increment times out, or the fault ends.</summary>
+    /// <returns>The number of acknowledged increments, and whether a response was lost.</returns>
+    private async Task<(int Acknowledged, bool WasDropped)> CountUntilDroppedAsync(string counter, int seed)
     {
         using var endEarly = new CancellationTokenSource();
-        int acknowledged = 0;
-        await IncrementAsync();
+        await new Requests(probe.Cluster.Instances[0]).PostAsync($"/v1/counters/{counter}/increment");
+        int acknowledged = 1;
+        bool wasDropped = false;
         Task strike = LinkNemeses.DropRepliesToClients.StrikeAsync(probe.Cluster, new Random(seed), endEarly.Token);
         try
         {
@@ -156,13 +157,14 @@ public sealed class NemesisTests(ClusterProbe probe)
                 await IncrementAsync();
             }
         }
-        catch (HttpRequestException e) when (e.StatusCode is null)
+        catch (HttpRequestException e) when (e.StatusCode is null or HttpStatusCode.GatewayTimeout)
         {
+            wasDropped = e.StatusCode is null;
             await endEarly.CancelAsync();
         }
 
         await strike;
-        return acknowledged;
+        return (acknowledged, wasDropped);
 
         async Task IncrementAsync()
         {
@@ -220,9 +222,6 @@ public sealed class NemesisTests(ClusterProbe probe)
     private Task OneIsGoneAsync(string path) =>
         Eventually.TrueAsync("one instance does not respond", async () => await probe.CountAsync(path, null) == 1);
 
-    private async Task<long> ValueAsync(string counter)
-    {
-        JsonElement state = await probe.Cluster.Instances[0].Http.GetFromJsonAsync<JsonElement>($"/v1/counters/{counter}");
-        return state.GetProperty("value").GetInt64();
-    }
+    private async Task<long> ValueAsync(string counter) =>
+        (await new Requests(probe.Cluster.Instances[0]).GetAsync($"/v1/counters/{counter}")).Number("value");
 }

@@ -63,7 +63,7 @@ internal static class ServerSteps
         try
         {
             await Task.WhenAll(servers.Select(fault));
-            await Nemesis.HoldAsync(time, endEarly);
+            await Nemesis.HoldFaultAsync(time, endEarly);
         }
         finally
         {

@@ -147,7 +147,7 @@ class QueueTest extends TestService {
 
         worker.close();
 
-        assertEquals(0, interrupted.getCount());
+        interrupted.await();
         assertEquals(2, queue.get().ready());
         never.release();
     }

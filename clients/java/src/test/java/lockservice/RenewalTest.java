@@ -27,9 +27,9 @@ class RenewalTest extends TestService {
         AtomicInteger renewals = new AtomicInteger();
         FakeService.Script script = request -> {
             if (request.path().endsWith("/acquire")) {
-                return Reply.grant(10_000);
+                return Reply.grant(12_000);
             }
-            return renewals.incrementAndGet() <= 2 ? Reply.renewed(10_000) : Reply.problem(503, "store-unavailable");
+            return renewals.incrementAndGet() <= 2 ? Reply.renewed(12_000) : Reply.problem(503, "store-unavailable");
         };
         try (FakeService service = new FakeService(script);
                 LockServiceClient holder = service.client().build()) {
