@@ -43,6 +43,22 @@ public sealed class QueueProgressTests
         });
 
     [Fact]
+    public Task Ack_of_a_lease_from_a_deleted_queue_does_not_report_a_valid_lease_in_the_same_batch_as_lost() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination stale = site.StartWithoutUpkeep();
+            QueueRecipe other = site.Start().Queues;
+            await stale.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            LeasedMessage old = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await other.RemoveAsync("q", StateCondition.None, null, default);
+            await other.EnqueueAsync("q", TestMessages.Bodies(2), default);
+            LeasedMessage valid = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            Assert.Equal([old.LeaseId], await stale.Queues.AckAsync("q", [old.LeaseId, valid.LeaseId], default));
+        });
+
+    [Fact]
     public Task Dequeue_whose_write_keeps_conflicting_fails_at_its_deadline() =>
         Scenario.RunAsync(async site =>
         {

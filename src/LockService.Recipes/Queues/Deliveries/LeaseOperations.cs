@@ -192,8 +192,8 @@ internal sealed class LeaseOperations(
     }
 
     /// <summary>
-    /// Finds the queue's tail. With <c>useCache</c>, the cached tail is used if it belongs to the same incarnation of the queue as one of
-    /// the leases. If that queue has since been deleted, the write fails, because it checks that the tail znode exists.
+    /// Finds the queue's tail. With <c>useCache</c>, the cached tail is used if it belongs to the same incarnation of the queue as all of
+    /// the leases. If that queue has since been deleted, all of them are lost, and a write fails because it checks that the tail exists.
     /// </summary>
     private static async Task<VersionedTail?> FindAsync(CachedQueue queue, DeliveryId[] wanted, bool useCache, Deadline deadline)
     {
@@ -202,7 +202,7 @@ internal sealed class LeaseOperations(
             return null;
         }
 
-        return useCache && queue.Tail is { } known && Array.Exists(wanted, id => id.Incarnation == known.Tree.Incarnation)
+        return useCache && queue.Tail is { } known && Array.TrueForAll(wanted, id => id.Incarnation == known.Tree.Incarnation)
             ? known
             : await queue.FindAsync(deadline);
     }
