@@ -7,8 +7,6 @@ using LockService.Simulation.Machines;
 using LockService.Simulation.Network;
 using LockService.Store;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Simulation;
 
@@ -152,7 +150,7 @@ internal sealed class Cluster
         {
             OpenSession = session => new ZooKeeperClient(session, valid => Open(valid, machine, name, sessions)),
         };
-        ILoggerFactory logs = _journal?.LogsOf(name) ?? NullLoggerFactory.Instance;
+        var logs = new InstanceLog(name, _journal, bug => Caller.Report(bug));
         Instances[place] = new ServiceInstance(machine, new Coordination(options, machine.Clock, logs), sessions);
         Started.Add(Instances[place]);
     }

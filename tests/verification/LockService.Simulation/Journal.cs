@@ -4,7 +4,6 @@ using LockService.EmbeddedStore.Requests;
 using LockService.Simulation.Machines;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Simulation;
 
@@ -22,9 +21,6 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
 
     /// <summary>Records a frame that reached a session. Null means that the connection closed.</summary>
     internal void Answered(string who, byte[]? frame) => Write(who, $"<- {(frame is null ? "(closed)" : Answer(frame))}");
-
-    /// <summary>Returns loggers that write to the journal.</summary>
-    internal ILoggerFactory LogsOf(string who) => new Logs(this, who);
 
     private static string Request(byte[] frame)
     {
@@ -126,27 +122,5 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
         }
 
         return "";
-    }
-
-    private sealed class Logs(Journal journal, string who) : ILoggerFactory, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) { }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => journal.Write(who, $"logs {formatter(state, exception)}");
-
-        public void Dispose() { }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using LockService.Testing;
 
 namespace LockService.FaultTests.Clusters;
@@ -13,6 +14,7 @@ internal sealed class Instance : IAsyncDisposable
     /// </summary>
     internal const int ShortSessionTimeoutMs = 4_000;
 
+    private readonly ConcurrentQueue<string> _violatedInvariants = new();
     private ServiceProcess? _process;
 
     /// <param name="number">The instance's zero-based index.</param>
@@ -53,6 +55,9 @@ internal sealed class Instance : IAsyncDisposable
 
     /// <summary>The current process, or null while the instance is down.</summary>
     internal ServiceProcess? Process => Volatile.Read(ref _process);
+
+    /// <summary>The log lines in which the current process or an earlier one reports a violated invariant.</summary>
+    internal IEnumerable<string> ViolatedInvariants => _violatedInvariants.Concat(ViolatedInvariantsOf(Process));
 
     /// <summary>Starts the process and waits until it responds. It may not be ready yet.</summary>
     /// <param name="environment">Additional environment variables, as <c>NAME=value</c>.</param>
@@ -124,6 +129,11 @@ internal sealed class Instance : IAsyncDisposable
     private static HttpClient NewClient(HttpMessageHandler handler, Uri address) =>
         new(handler) { BaseAddress = address, Timeout = TimeSpan.FromSeconds(60) };
 
+    private static string[] ViolatedInvariantsOf(ServiceProcess? process) =>
+        Array.FindAll(process?.Log.Split('\n') ?? [], line =>
+            line.Contains("An invariant of the service is violated", StringComparison.Ordinal)
+        );
+
     private async Task EndAsync(Func<ServiceProcess, Task> end)
     {
         if (Interlocked.Exchange(ref _process, null) is { } process)
@@ -132,6 +142,7 @@ internal sealed class Instance : IAsyncDisposable
             await using (process)
             {
                 await end(process);
+                Array.ForEach(ViolatedInvariantsOf(process), _violatedInvariants.Enqueue);
             }
         }
     }

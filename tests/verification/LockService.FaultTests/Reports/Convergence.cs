@@ -41,8 +41,12 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     private readonly List<string> _violations = [];
     private readonly Dictionary<string, double> _figures = [];
 
-    /// <summary>Returns the violations and figures collected so far.</summary>
-    internal CheckReport Report() => new("convergence", _violations, _figures);
+    /// <summary>
+    /// Returns the violations and figures collected so far. They include the invariants that an instance has logged as violated, because
+    /// its clients see at most an unknown outcome, which the other checkers accept.
+    /// </summary>
+    internal CheckReport Report() =>
+        new("convergence", [.. _violations, .. cluster.AllInstances.SelectMany(instance => instance.ViolatedInvariants)], _figures);
 
     /// <summary>Undoes any remaining fault. This is a safety net, because every nemesis should have undone its own.</summary>
     internal async Task RepairAsync()

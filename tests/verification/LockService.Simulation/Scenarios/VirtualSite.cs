@@ -6,8 +6,6 @@ using LockService.Simulation.Network;
 using LockService.Store;
 using LockService.Testing.Histories;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Simulation.Scenarios;
 
@@ -47,7 +45,7 @@ internal sealed class VirtualSite
 
     private string NextName => $"instance {_started.Count}";
 
-    private ILoggerFactory NextLogs => _journal?.LogsOf(NextName) ?? NullLoggerFactory.Instance;
+    private InstanceLog NextLogs => new(NextName, _journal);
 
     /// <summary>Makes ZooKeeper's wall clock jump, so that it is wrong by this much. Zero corrects it.</summary>
     internal void SetZooKeeperClockError(TimeSpan error) => _server.Clock.WallClockError = error;

@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Simulation;
+
+/// <summary>The log of one simulated instance.</summary>
+/// <param name="who">The instance's name.</param>
+/// <param name="journal">Receives every message, or null for none.</param>
+/// <param name="onBug">
+/// Receives the errors that have an exception, such as a violated invariant. The service survives them, and its clients see at most an
+/// unknown outcome, which every checker must accept.
+/// </param>
+internal sealed class InstanceLog(string who, Journal? journal, Action<string>? onBug = null) : ILoggerFactory, ILogger
+{
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public void AddProvider(ILoggerProvider provider) { }
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => journal is not null || logLevel >= LogLevel.Error;
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        journal?.Write(who, $"logs {formatter(state, exception)}");
+        if (logLevel >= LogLevel.Error && exception is not null)
+        {
+            onBug?.Invoke($"{who} logs \"{formatter(state, exception)}\": {exception}");
+        }
+    }
+
+    public void Dispose() { }
+}
