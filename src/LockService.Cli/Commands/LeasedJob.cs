@@ -32,13 +32,13 @@ internal static class LeasedJob
             Task<THandle?> acquiring = acquire(signals.Stop);
             if (context.Get(CommonOptions.Wait).Time != TimeSpan.Zero)
             {
-                await ReportWaitAsync(name, acquiring, holders);
+                await ReportWaitAsync(name, acquiring, () => Holders.DescribeAsync(holders, signals.Stop));
             }
 
             await using THandle? held = await acquiring;
             if (held is null)
             {
-                ErrorOutput.Write($"could not acquire {name}{await Holders.DescribeAsync(holders)}.");
+                ErrorOutput.Write($"could not acquire {name}{await Holders.DescribeAsync(holders, signals.Stop)}.");
                 return ExitCodes.TryAgain;
             }
 
@@ -69,14 +69,14 @@ internal static class LeasedJob
     }
 
     /// <summary>Names the holders if the wait takes long. Returns at once when the wait ends, so that it never delays the command.</summary>
-    private static async Task ReportWaitAsync(string name, Task acquiring, Func<CancellationToken, Task<IEnumerable<string>>> holders)
+    private static async Task ReportWaitAsync(string name, Task acquiring, Func<Task<string>> describeHolders)
     {
         if (await CompletesWithinAsync(acquiring, s_reportAfter))
         {
             return;
         }
 
-        Task<string> describing = Holders.DescribeAsync(holders);
+        Task<string> describing = describeHolders();
         await Task.WhenAny(acquiring, describing);
         if (!await CompletesWithinAsync(acquiring, s_grantLatency) && await describing is { Length: > 0 } heldBy)
         {

@@ -15,9 +15,13 @@ internal static class Holders
 
     /// <summary>Reads the holders' names.</summary>
     /// <returns>A suffix such as <c>: held by a, b</c>; empty if there are no holders or they cannot be read.</returns>
-    internal static async Task<string> DescribeAsync(Func<CancellationToken, Task<IEnumerable<string>>> find)
+    internal static async Task<string> DescribeAsync(
+        Func<CancellationToken, Task<IEnumerable<string>>> find,
+        CancellationToken cancellationToken
+    )
     {
-        using var limit = new CancellationTokenSource(s_time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(s_time);
         try
         {
             string[] names = [.. await find(limit.Token)];
