@@ -45,7 +45,7 @@ paths:
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: ltNRVu0LiKB2FjTlGmqxuYA.report
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: billing-7
@@ -105,7 +105,7 @@ paths:
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: ltNRVu0LiKB2FjTlGmqxuYA.report
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: billing-7
@@ -140,7 +140,7 @@ paths:
       tags:
         - Locks
       summary: Release a lock
-      description: 'Ends the lease. The next waiter gets the lock immediately, or once the lease''s `minHoldMs` has elapsed. If the lease has a `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.'
+      description: 'Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.'
       operationId: releaseLock
       parameters:
         - $ref: '#/components/parameters/name-in-locks'
@@ -681,11 +681,11 @@ paths:
                 $ref: '#/components/schemas/RenewLeasesReply'
               example:
                 renewed:
-                  - leaseId: tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler
+                  - leaseId: etNRVu0LiKB2FjTlGmqxuYA.scheduler
                     ttlMs: 600000
                     expiresAt: '2026-01-31T09:25:00.000Z'
                 lost:
-                  - tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report
+                  - ltNRVu0LiKB2FjTlGmqxuYA.report
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -734,7 +734,7 @@ paths:
               example:
                 released: 1
                 lost:
-                  - tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report
+                  - ltNRVu0LiKB2FjTlGmqxuYA.report
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2075,7 +2075,7 @@ paths:
               example:
                 name: licences
                 permits: 2
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: stNRVu0LiKB2FjTlGmqxuYA.licences
                 fencingToken: 4294967338
                 owner: billing-7
                 ttlMs: 600000
@@ -2137,7 +2137,7 @@ paths:
               example:
                 name: licences
                 permits: 2
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: stNRVu0LiKB2FjTlGmqxuYA.licences
                 fencingToken: 4294967338
                 owner: billing-7
                 ttlMs: 600000
@@ -2331,7 +2331,7 @@ paths:
                 value:
                   address: 10.0.0.3:7000
                 term: 4294967338
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: etNRVu0LiKB2FjTlGmqxuYA.scheduler
                 fencingToken: 4294967338
                 ttlMs: 600000
                 waitedMs: 0
@@ -2393,7 +2393,7 @@ paths:
                 value:
                   address: 10.0.0.3:7000
                 term: 4294967338
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: etNRVu0LiKB2FjTlGmqxuYA.scheduler
                 fencingToken: 4294967338
                 ttlMs: 600000
                 waitedMs: 0
@@ -2457,7 +2457,7 @@ paths:
                 value:
                   address: 10.0.0.3:7000
                 term: 4294967338
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: etNRVu0LiKB2FjTlGmqxuYA.scheduler
                 fencingToken: 4294967338
                 ttlMs: 600000
                 waitedMs: 0
@@ -2736,7 +2736,7 @@ paths:
                 name: workers
                 member: worker-3
                 generation: 8589934677
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: gtNRVu0LiKB2FjTlGmqxuYA.workers
                 fencingToken: 4294967338
                 ttlMs: 600000
                 waitedMs: 0
@@ -2804,7 +2804,7 @@ paths:
                 name: workers
                 member: worker-3
                 generation: 8589934677
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: gtNRVu0LiKB2FjTlGmqxuYA.workers
                 fencingToken: 4294967338
                 ttlMs: 600000
                 waitedMs: 0
@@ -3704,7 +3704,7 @@ paths:
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: prices
-                leaseId: tNRVu0LiKB2FjTlGmqxuYA
+                leaseId: otNRVu0LiKB2FjTlGmqxuYA.prices
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: shop-2
@@ -6956,7 +6956,7 @@ components:
           type:
             - 'null'
             - boolean
-          description: 'If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client should run it. Default: false.'
+          description: 'For a lease with a `minHoldMs`. If false, the job counts as done: the lock stays unavailable until that time has elapsed, and waiters that also have a `minHoldMs` fail with `already-ran`. If true, the lock becomes available immediately. Use it when the job failed and another client should run it. Default: false.'
       additionalProperties: false
       description: A request to release a lock.
     ReleaseRequest:

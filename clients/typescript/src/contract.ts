@@ -55,7 +55,7 @@ export interface paths {
         put?: never;
         /**
          * Release a lock
-         * @description Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. If the lease has a `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.
+         * @description Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.
          */
         post: operations["releaseLock"];
         delete?: never;
@@ -2986,7 +2986,7 @@ export interface components {
         ReleaseLockRequest: {
             /** @description The lease id returned by acquire. */
             leaseId: string;
-            /** @description If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client should run it. Default: false. */
+            /** @description For a lease with a `minHoldMs`. If false, the job counts as done: the lock stays unavailable until that time has elapsed, and waiters that also have a `minHoldMs` fail with `already-ran`. If true, the lock becomes available immediately. Use it when the job failed and another client should run it. Default: false. */
             reopen?: null | boolean;
         };
         /** @description A request to release a lease. */
@@ -4026,7 +4026,7 @@ export interface operations {
                     /**
                      * @example {
                      *       "name": "report",
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "ltNRVu0LiKB2FjTlGmqxuYA.report",
                      *       "fencingToken": 4294967338,
                      *       "mode": "exclusive",
                      *       "owner": "billing-7",
@@ -4090,7 +4090,7 @@ export interface operations {
                     /**
                      * @example {
                      *       "name": "report",
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "ltNRVu0LiKB2FjTlGmqxuYA.report",
                      *       "fencingToken": 4294967338,
                      *       "mode": "exclusive",
                      *       "owner": "billing-7",
@@ -4759,13 +4759,13 @@ export interface operations {
                      * @example {
                      *       "renewed": [
                      *         {
-                     *           "leaseId": "tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler",
+                     *           "leaseId": "etNRVu0LiKB2FjTlGmqxuYA.scheduler",
                      *           "ttlMs": 600000,
                      *           "expiresAt": "2026-01-31T09:25:00.000Z"
                      *         }
                      *       ],
                      *       "lost": [
-                     *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report"
+                     *         "ltNRVu0LiKB2FjTlGmqxuYA.report"
                      *       ]
                      *     }
                      */
@@ -4817,7 +4817,7 @@ export interface operations {
                      * @example {
                      *       "released": 1,
                      *       "lost": [
-                     *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report"
+                     *         "ltNRVu0LiKB2FjTlGmqxuYA.report"
                      *       ]
                      *     }
                      */
@@ -6372,7 +6372,7 @@ export interface operations {
                      * @example {
                      *       "name": "licences",
                      *       "permits": 2,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "stNRVu0LiKB2FjTlGmqxuYA.licences",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
                      *       "ttlMs": 600000,
@@ -6437,7 +6437,7 @@ export interface operations {
                      * @example {
                      *       "name": "licences",
                      *       "permits": 2,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "stNRVu0LiKB2FjTlGmqxuYA.licences",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
                      *       "ttlMs": 600000,
@@ -6671,7 +6671,7 @@ export interface operations {
                      *         "address": "10.0.0.3:7000"
                      *       },
                      *       "term": 4294967338,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "etNRVu0LiKB2FjTlGmqxuYA.scheduler",
                      *       "fencingToken": 4294967338,
                      *       "ttlMs": 600000,
                      *       "waitedMs": 0,
@@ -6738,7 +6738,7 @@ export interface operations {
                      *         "address": "10.0.0.3:7000"
                      *       },
                      *       "term": 4294967338,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "etNRVu0LiKB2FjTlGmqxuYA.scheduler",
                      *       "fencingToken": 4294967338,
                      *       "ttlMs": 600000,
                      *       "waitedMs": 0,
@@ -6807,7 +6807,7 @@ export interface operations {
                      *         "address": "10.0.0.3:7000"
                      *       },
                      *       "term": 4294967338,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "etNRVu0LiKB2FjTlGmqxuYA.scheduler",
                      *       "fencingToken": 4294967338,
                      *       "ttlMs": 600000,
                      *       "waitedMs": 0,
@@ -7124,7 +7124,7 @@ export interface operations {
                      *       "name": "workers",
                      *       "member": "worker-3",
                      *       "generation": 8589934677,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "gtNRVu0LiKB2FjTlGmqxuYA.workers",
                      *       "fencingToken": 4294967338,
                      *       "ttlMs": 600000,
                      *       "waitedMs": 0,
@@ -7193,7 +7193,7 @@ export interface operations {
                      *       "name": "workers",
                      *       "member": "worker-3",
                      *       "generation": 8589934677,
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "gtNRVu0LiKB2FjTlGmqxuYA.workers",
                      *       "fencingToken": 4294967338,
                      *       "ttlMs": 600000,
                      *       "waitedMs": 0,
@@ -8135,7 +8135,7 @@ export interface operations {
                     /**
                      * @example {
                      *       "name": "prices",
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "leaseId": "otNRVu0LiKB2FjTlGmqxuYA.prices",
                      *       "fencingToken": 4294967338,
                      *       "mode": "exclusive",
                      *       "owner": "shop-2",

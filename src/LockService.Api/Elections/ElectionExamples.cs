@@ -11,7 +11,7 @@ internal static class ElectionExamples
         """;
 
     private const string Leadership = $$"""
-        { "name": "scheduler", "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "leaseId": "{{Examples.Lease}}",
+        { "name": "scheduler", "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "leaseId": "e{{Examples.Lease}}.scheduler",
           "fencingToken": 4294967338, "ttlMs": 600000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 

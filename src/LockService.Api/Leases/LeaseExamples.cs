@@ -15,10 +15,10 @@ internal static class LeaseExamples
         Replies = new Dictionary<string, string>
         {
             ["renewLeases"] = $$"""
-                { "renewed": [{ "leaseId": "{{Examples.Lease}}AAAAAC.scheduler", "ttlMs": 600000, "expiresAt": "2026-01-31T09:25:00.000Z" }],
-                  "lost": ["{{Examples.Lease}}AAAAAA.report"] }
+                { "renewed": [{ "leaseId": "e{{Examples.Lease}}.scheduler", "ttlMs": 600000, "expiresAt": "2026-01-31T09:25:00.000Z" }],
+                  "lost": ["l{{Examples.Lease}}.report"] }
                 """,
-            ["releaseLeases"] = $$"""{ "released": 1, "lost": ["{{Examples.Lease}}AAAAAA.report"] }""",
+            ["releaseLeases"] = $$"""{ "released": 1, "lost": ["l{{Examples.Lease}}.report"] }""",
             ["getLease"] = """
                 { "kind": "lock", "name": "report", "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "remainingMs": 21500,
                   "ttlMs": 600000, "acquiredAt": "2026-01-31T09:15:00.000Z", "metadata": { "job": "42" } }

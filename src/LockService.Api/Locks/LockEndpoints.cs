@@ -129,9 +129,8 @@ internal static class LockEndpoints
 
     /// <summary>Release a lock</summary>
     /// <remarks>
-    /// Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. If the lease has a
-    /// `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if
-    /// the lease has already ended, also for the retry of a release that was applied.
+    /// Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost`
+    /// if the lease has already ended, also for the retry of a release that was applied.
     /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>
         await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Body.Reopen) ? TypedResults.NoContent() : new LeaseLost();

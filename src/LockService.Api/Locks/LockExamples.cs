@@ -12,7 +12,7 @@ internal static class LockExamples
         """;
 
     private const string LeaseReply = $$"""
-        { "name": "report", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "billing-7", "ttlMs": 600000,
+        { "name": "report", "leaseId": "l{{Examples.Lease}}.report", "fencingToken": 4294967338, "mode": "exclusive", "owner": "billing-7", "ttlMs": 600000,
           "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 

@@ -6,7 +6,7 @@ namespace LockService.Api.OpenApi;
 /// <param name="Name">The example resource name used in paths.</param>
 internal sealed record Examples(string Name)
 {
-    /// <summary>The lease id shown in example responses.</summary>
+    /// <summary>The random part of the lease ids in example responses. It follows the kind's letter, and precedes a dot and the name.</summary>
     internal const string Lease = "tNRVu0LiKB2FjTlGmqxuYA";
 
     /// <summary>Stands for a lease ID in example requests. <c>SwaggerUiHead.html</c> replaces it with the last ID received.</summary>

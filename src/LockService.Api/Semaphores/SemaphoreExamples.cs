@@ -11,7 +11,7 @@ internal static class SemaphoreExamples
         """;
 
     private const string Lease = $$"""
-        { "name": "licences", "permits": 2, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 600000, "waitedMs": 0,
+        { "name": "licences", "permits": 2, "leaseId": "s{{Examples.Lease}}.licences", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 600000, "waitedMs": 0,
           "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 

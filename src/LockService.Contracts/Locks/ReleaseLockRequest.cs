@@ -12,8 +12,9 @@ public sealed record ReleaseLockRequest
     public string LeaseId { get; set; } = "";
 
     /// <summary>
-    /// If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client
-    /// should run it.
+    /// For a lease with a `minHoldMs`. If false, the job counts as done: the lock stays unavailable until that time has elapsed, and
+    /// waiters that also have a `minHoldMs` fail with `already-ran`. If true, the lock becomes available immediately. Use it when the job
+    /// failed and another client should run it.
     /// </summary>
     [DefaultValue(false)]
     public bool Reopen { get; set; }

@@ -6,7 +6,7 @@ namespace LockService.Api.Preview.Groups;
 internal static class GroupExamples
 {
     private const string Lease = $$"""
-        { "name": "workers", "member": "worker-3", "generation": 8589934677, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338,
+        { "name": "workers", "member": "worker-3", "generation": 8589934677, "leaseId": "g{{Examples.Lease}}.workers", "fencingToken": 4294967338,
           "ttlMs": 600000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 

@@ -18,7 +18,7 @@ internal static class OnceExamples
         {
             ["getOnce"] = """{ "key": "prices", "role": "reader", "value": { "apple": 0.4 }, "ageMs": 1500 }""",
             ["renewOnce"] = $$"""
-                { "name": "prices", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "shop-2", "ttlMs": 600000,
+                { "name": "prices", "leaseId": "o{{Examples.Lease}}.prices", "fencingToken": 4294967338, "mode": "exclusive", "owner": "shop-2", "ttlMs": 600000,
                   "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
                 """,
         },

@@ -12,9 +12,13 @@ namespace LockService.Recipes.Leases.Model;
 /// <para>
 /// <see cref="Advance"/> is the only rule for who is next: a waiter is granted its lease if it is compatible with the holders and no waiter
 /// ahead of it is blocked. For example, a new reader queues behind a waiting writer although it could share the lock with the current
-/// readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. Paused
-/// waiters (<see cref="Waiter.IsPaused"/>) are skipped and keep their positions. So are waiters whose job has already run
-/// (<see cref="HasRunFor"/>), until they are removed.
+/// readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. A waiter is paused
+/// (<see cref="Waiter.IsPaused"/>) while its client is disconnected or unresponsive. Paused waiters are skipped and keep their positions.
+/// So are waiters whose job has already run (<see cref="HasRunFor"/>), until they are removed.
+/// </para>
+/// <para>
+/// The other methods grant nothing. Each change is followed by <see cref="Advance"/> before it is stored, so the write that ends a lease
+/// also grants the next one.
 /// </para>
 /// <para>
 /// Invariant: an exclusive lease has no other lease beside it. A semaphore's grants never exceed its limit, although lowering the limit can
