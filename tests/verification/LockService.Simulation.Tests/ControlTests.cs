@@ -73,7 +73,11 @@ public sealed class ControlTests(ITestOutputHelper output)
             StringSplitOptions.RemoveEmptyEntries
         );
         (Mutant Mutant, string? Workload)[] all = [.. Mutants.All.Select(mutant => (mutant, (string?)null)), .. Own];
-        return asked is ["1"] ? all : asked.Select(name => Assert.Single(all, control => control.Mutant.Name == name));
+
+        // A mutant with a directed test needs a fault that is not simulated, such as a deposed leader. The fault suite detects it.
+        return asked is ["1"]
+            ? all.Where(control => control.Mutant.DirectedTest is null)
+            : asked.Select(name => Assert.Single(all, control => control.Mutant.Name == name));
     }
 
     private static string Read(string path) => File.ReadAllText(Repository.File(path));
