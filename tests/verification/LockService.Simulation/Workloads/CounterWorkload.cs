@@ -3,6 +3,7 @@ using LockService.Recipes.Counters;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Store.Documents;
+using LockService.Store.Requests;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Workloads;
@@ -68,7 +69,7 @@ internal sealed class CounterWorkload : IWorkload
         }
     }
 
-    /// <summary>Increments the counter with a read followed by a conditional set.</summary>
+    /// <summary>Increments the counter with a read followed by a conditional set. A set with a key is sent again after its success.</summary>
     private async Task CompareAndSetAsync(string name)
     {
         Answer<CounterState?> read = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
@@ -79,17 +80,37 @@ internal sealed class CounterWorkload : IWorkload
             return;
         }
 
+        string? key = _random.Next(2) == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = _history.Now;
-        Record(name, invoked, [await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+        Answer<IncrementResult> answer = await SetAsync(repeats: false);
+        Record(name, invoked, [answer]);
+
+        // The condition no longer holds for a duplicate, so only the idempotency record keeps it from being rejected.
+        if (key is not null && answer.Outcome == CallOutcome.Done)
+        {
+            Answer<IncrementResult> duplicate = await SetAsync(repeats: true);
+            if (duplicate.Status == Answer<IncrementResult>.Held && _history.Now - invoked < _cluster.Retention / 2)
+            {
+                _cluster.Caller.Report($"The duplicate of {key} was rejected, although the request had been applied.");
+            }
+        }
+
+        Task<Answer<IncrementResult>> SetAsync(bool repeats) =>
+            _cluster.Caller.AskAsync(
+                _random.Next(_cluster.Instances.Length),
+                async (service, aborted) =>
                 {
                     var unchanged = new StateCondition(Versions: [before.Version]);
-                    return await service.Counters.SetAsync(name, before.Value + 1, unchanged, key: null, aborted) is { } after
+                    KeyedRequest? request = key is null ? null : Caller.Key("set", key);
+                    return await service.Counters.SetAsync(name, before.Value + 1, unchanged, request, aborted) is { } after
                         ? new Answer<IncrementResult>(
                             Answer<IncrementResult>.Ok,
                             new IncrementResult(after.Value, before.Value, InRange: true)
                         )
                         : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
-                })]);
+                },
+                repeats: repeats
+            );
     }
 
     private async Task IncrementUnderKeyAsync(string name, int copies)
