@@ -6,7 +6,9 @@ namespace LockService.Benchmarks.Deployed;
 internal static class RoundTripCounts
 {
     private const double RoundTripMs = 40;
-    private const int Repetitions = 9;
+
+    /// <summary>The first call and the first conflict at each instance take longer, and must not decide the median.</summary>
+    private const int Repetitions = 21;
 
     internal static IReadOnlyList<string> Calls { get; } = ["acquire", "renew", "release", "increment", "enqueue", "dequeue", "ack"];
 
