@@ -4,7 +4,7 @@ using LockService.Testing;
 namespace LockService.ZooKeeper.Tests;
 
 /// <summary>
-/// Makes a client act on a short session timeout while the server keeps the long one that the client requested. The client then pings
+/// Makes a client act on a short session timeout while the server keeps the long timeout of the connect request. The client then pings
 /// often and soon notices a silent connection, but a stalled machine cannot expire the session.
 /// </summary>
 internal static class ShortTimeouts

@@ -181,7 +181,7 @@ internal static unsafe class Guardian
 
     /// <summary>
     /// Waits for a deadline from <c>lockctl</c>, and returns the known one if none arrives in time. Deadlines pile up in the pipe while this
-    /// process starts or stalls. An old one may have passed although the lease was renewed since, so only the latest counts.
+    /// process starts or stalls. An old deadline may have passed although the lease was renewed since, so only the latest counts.
     /// </summary>
     private static JobDeadline ReadLatestDeadline(JobDeadline known, int milliseconds)
     {

@@ -10,7 +10,7 @@ internal static class Holders
     /// <summary>The service lists at most this many holders of a resource.</summary>
     private const int MaxListed = 100;
 
-    /// <summary>The holders are only informational, so reading them is given up long before the command itself would be.</summary>
+    /// <summary>The holders are only informational, so this limit on reading them is shorter than the command's retry timeout.</summary>
     private static readonly TimeSpan s_time = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the holders' names.</summary>

@@ -131,8 +131,8 @@ internal sealed class QueueConsumers(
         using IDisposable? reservation = wait > TimeSpan.Zero ? Waiters.Reserve() : null;
         using CancellationTokenRegistration draining = request.Draining.Register(queue.Dequeues.Wake);
 
-        // The loop hangs while ZooKeeper is unavailable, and must not hold up a drain. A request that arrives during a shutdown is left to
-        // the loop all the same, because a message may be ready for it.
+        // The loop hangs while ZooKeeper is unavailable, and must not hold up a drain. A request that arrives during a shutdown still waits
+        // for the loop, because a message may be ready for it.
         bool mayAbandon = wait > TimeSpan.Zero && !lifetime.Stopping.IsCancellationRequested;
         using CancellationTokenRegistration overdue = mayAbandon ? lifetime.DrainDeadline.Register(request.Drain) : default;
         queue.Dequeues.Add(request);
