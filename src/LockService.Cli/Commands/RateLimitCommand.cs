@@ -25,7 +25,7 @@ internal static class RateLimitCommand
     {
         var limit = new Option<long>("--limit") { Description = "The number of tokens per window.", Required = true };
         Option<Duration> window = Duration.CreateOption("--window", "The length of the window.", "1m");
-        Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait for tokens, at most 10m.", "0");
+        Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait for tokens, at most 100s.", "0");
         var command = new CliCommand(
             "take",
             "Take tokens. Exits with 75 if there are not enough.",

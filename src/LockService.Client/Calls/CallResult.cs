@@ -30,9 +30,6 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     /// <summary>Whether the client ended the attempt because the instance was silent.</summary>
     internal bool HasTimedOut { get; init; }
 
-    /// <summary>The timestamp of the last heartbeat of an attempt that was waiting at the service; otherwise null.</summary>
-    internal long? HeartbeatAt { get; init; }
-
     /// <summary>Whether a conditional read found no change, so that there is no body.</summary>
     internal bool IsNotModified { get; private init; }
 

@@ -40,12 +40,8 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
 
     /// <summary>Records an attempt that may have been applied, and whose duplicate would do harm.</summary>
     /// <param name="attemptSentAt">When the attempt was sent.</param>
-    /// <param name="heartbeatAt">When the attempt was last known to be waiting at the service, if it was.</param>
-    internal void LimitToRecord(long attemptSentAt, long? heartbeatAt)
-    {
-        TimeSpan expiry = clock.GetElapsedTime(sentAt, heartbeatAt ?? attemptSentAt) + s_maxUnknownTime;
-        _recordExpiry = heartbeatAt is null ? Durations.Min(_recordExpiry, expiry) : expiry;
-    }
+    internal void LimitToRecord(long attemptSentAt) =>
+        _recordExpiry = Durations.Min(_recordExpiry, clock.GetElapsedTime(sentAt, attemptSentAt) + s_maxUnknownTime);
 
     /// <summary>Returns the delay before the next attempt: the service's <c>Retry-After</c>, or exponential backoff.</summary>
     /// <param name="failed">The result of the latest attempt.</param>

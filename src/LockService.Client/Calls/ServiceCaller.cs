@@ -293,7 +293,7 @@ internal sealed partial class ServiceCaller : IDisposable
             mayHaveBeenApplied |= result.MayHaveBeenApplied;
             if (result.MayHaveBeenApplied && call is { Key: not null, IsDuplicateHarmless: false })
             {
-                schedule.LimitToRecord(result.SentAt, result.HeartbeatAt);
+                schedule.LimitToRecord(result.SentAt);
             }
 
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
@@ -345,7 +345,6 @@ internal sealed partial class ServiceCaller : IDisposable
         timeout.Restart(maxSilence);
         long sentAt = _clock.GetTimestamp();
         bool hasStartedSending = false;
-        long? heartbeatAt = null;
         CallResult result;
         try
         {
@@ -354,7 +353,6 @@ internal sealed partial class ServiceCaller : IDisposable
             using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
             hasStartedSending = true;
             Stream stream = await response.Content.ReadAsStreamAsync(timeout.Token).ConfigureAwait(false);
-            bool isWaiting = call.Wait > TimeSpan.Zero && HeartbeatResponse.Matches(response);
             var body = new ArrayBufferWriter<byte>();
             int count;
             do
@@ -364,7 +362,6 @@ internal sealed partial class ServiceCaller : IDisposable
                     return null;
                 }
 
-                heartbeatAt = isWaiting ? _clock.GetTimestamp() : null;
                 timeout.Restart(MaxSilence);
                 count = await stream.ReadAsync(body.GetMemory(), timeout.Token).ConfigureAwait(false);
                 body.Advance(count);
@@ -392,10 +389,7 @@ internal sealed partial class ServiceCaller : IDisposable
             _instances.RecordFailure(target);
         }
 
-        return result with
-        {
-            HeartbeatAt = heartbeatAt,
-        };
+        return result;
 
         void OnSending()
         {

@@ -69,19 +69,19 @@ public sealed class UnknownOutcomeTests : IDisposable
     }
 
     [Fact]
-    public async Task Limit_of_a_waiting_write_counts_from_its_last_heartbeat()
+    public async Task Heartbeats_of_a_waiting_write_do_not_postpone_the_limit()
     {
         var heartbeats = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
         using var waiting = new HttpResponseMessage(HttpStatusCode.Accepted) { Content = new StreamContent(heartbeats.Reader.AsStream()) };
         waiting.Headers.Add("Preference-Applied", "heartbeat");
         RespondWith(() => waiting, () => new());
-        Task<CallResult> call = _caller.SendAsync(Increment with { Wait = TimeSpan.FromMinutes(10) }, default);
+        Task<CallResult> call = _caller.SendAsync(Increment with { Wait = TimeSpan.FromSeconds(100) }, default);
 
-        _clock.Advance(TimeSpan.FromMinutes(5));
+        _clock.Advance(TimeSpan.FromSeconds(90));
         await heartbeats.Writer.WriteAsync("\n"u8.ToArray());
         await heartbeats.Writer.CompleteAsync();
 
-        Assert.Null((await AfterPausesAsync(call, 100)).Problem);
+        Assert.Equal(ErrorCodes.OutcomeUnknown, (await AfterPausesAsync(call, 45)).Problem?.Code);
     }
 
     [Fact]
