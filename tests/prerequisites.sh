@@ -36,6 +36,7 @@ spin                     spin
 gcc                      gcc
 libc6-dev                /usr/include/stdio.h
 libfaketime              /usr/lib/*/faketime/libfaketimeMT.so.1
+tzdata                   /usr/share/zoneinfo/Etc
 prometheus               promtool
 redis-server             redis-server
 etcd-server              etcd

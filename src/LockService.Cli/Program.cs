@@ -53,7 +53,7 @@ internal static class Program
     {
         if (arguments is [Guardian.Command, .. var job])
         {
-            return OperatingSystem.IsWindows() ? WindowsJob.RunGuardian(job[0], job[1..]) : Guardian.Run(job);
+            return OperatingSystem.IsWindows() ? WindowsJob.RunGuardian(job[0], job[1..]) : Guardian.Run(bool.Parse(job[0]), job[1..]);
         }
 
         if (OperatingSystem.IsWindows())

@@ -25,7 +25,7 @@ public class Counters
     public Task<IncrementReply> IncrementAsync(string name, long by, CancellationToken cancellationToken = default) =>
         IncrementAsync(name, new IncrementRequest { By = by }, cancellationToken);
 
-    /// <summary>Adds to a counter, with bounds, an initial value, and a TTL that applies if the counter is created. The other overloads call this one.</summary>
+    /// <summary>Adds to a counter, with bounds, an initial value, and a TTL that applies if the counter has none. The other overloads call this one.</summary>
     /// <returns>The new and the previous value.</returns>
     /// <exception cref="LockServiceException">
     /// The value would leave its bounds (<see cref="CounterOutOfRangeProblem"/>), or the request failed.

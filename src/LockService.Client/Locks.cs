@@ -25,8 +25,7 @@ public class Locks
     /// </summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">
-    /// The lock was still held when the wait ended (<see cref="LockHeldProblem"/>), the request has a
-    /// <see cref="LockOptions.MinHold"/> and another client has run the job (<see cref="AlreadyRanProblem"/>), or the request failed.
+    /// The lock was still held when the wait ended (<see cref="LockHeldProblem"/>), or the request failed.
     /// </exception>
     public virtual async Task<LockHandle> AcquireAsync(
         string name,
@@ -34,10 +33,7 @@ public class Locks
         CancellationToken cancellationToken = default
     ) => (await AcquireAsync(name, options ?? new LockOptions(), isTry: false, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>
-    /// Acquires a lock, or returns null if it is still held after <see cref="LeaseOptions.Wait"/> (by default 0), or if another client has run
-    /// the job (see <see cref="LockOptions.MinHold"/>).
-    /// </summary>
+    /// <summary>Acquires a lock, or returns null if it is still held after <see cref="LeaseOptions.Wait"/> (by default 0).</summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual Task<LockHandle?> TryAcquireAsync(
@@ -81,7 +77,7 @@ public class Locks
     public virtual Task<LockReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
         _calls.ReadAsync<LockReply>(ResourcePath.Of("locks", name), cancellationToken);
 
-    /// <summary>Lists the locks that are held, or in their lock delay or minimum hold, ordered by name.</summary>
+    /// <summary>Lists the locks that are held or in their lock delay, ordered by name.</summary>
     /// <param name="prefix">Lists only names that start with this prefix.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     public virtual ResourceList<ListedLockReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
@@ -130,7 +126,6 @@ public class Locks
                 TtlMs = (long)options.Ttl.TotalMilliseconds,
                 LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
                 MaxHoldMs = (long?)options.MaxHold?.TotalMilliseconds,
-                MinHoldMs = (long)options.MinHold.TotalMilliseconds,
                 Owner = _owner,
                 Metadata = options.Metadata,
             };
@@ -141,8 +136,7 @@ public class Locks
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
                 isTry,
                 options,
-                cancellationToken,
-                options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null
+                cancellationToken
             )
             .ConfigureAwait(false);
         return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, name);
@@ -163,14 +157,6 @@ public sealed record LockOptions : LeaseOptions
 
     /// <summary>The maximum total time for which the lease can be renewed. Default: null, for no limit. Range 500 ms to 24 h.</summary>
     public TimeSpan? MaxHold { get; init; }
-
-    /// <summary>
-    /// How long after the grant the lock stays unavailable to other clients, even once it is released. <see cref="LockHandle.ReopenAsync"/>
-    /// ends this early. A request with a minimum hold waits only for a run that is still in progress: once that holder releases the lock
-    /// normally, the request fails with <see cref="AlreadyRanProblem"/>. A lost lease is left to expire instead, so that another client
-    /// runs the job. Default 0, range 0 to 31 days.
-    /// </summary>
-    public TimeSpan MinHold { get; init; }
 }
 
 /// <summary>A held lock. Disposing the handle releases it.</summary>
@@ -188,23 +174,4 @@ public class LockHandle : LeaseHandle
 
     /// <summary>The lock's name.</summary>
     public string Name { get; }
-
-    /// <summary>
-    /// Releases the lock and ends its <see cref="LockOptions.MinHold"/>, so that another client can run the job immediately. If this call
-    /// fails, the lease is left to expire, which has the same effect.
-    /// </summary>
-    /// <exception cref="LeaseLostException">The lease had already ended.</exception>
-    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    public virtual async Task ReopenAsync(CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            await ReleaseWithAsync(LeaseService.ReopenCall(Name, Lease), cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            // An ordinary release at disposal would count the job as done.
-            Forget();
-        }
-    }
 }

@@ -50,7 +50,7 @@ public class Once
             };
         Granted<OnceReply> granted = (
             await _leases
-                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, isTry: false, options, cancellationToken, ReleaseAsync)
+                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, isTry: false, options, cancellationToken)
                 .ConfigureAwait(false)
         )!;
         if (granted.Reply.Role == OnceRole.Reader)
@@ -78,8 +78,6 @@ public class Once
     /// <summary>A client that only reads the value has no lease, and gets a placeholder with an empty id.</summary>
     private static LeaseTerms TermsOf(OnceReply reply) =>
         reply.LeaseId is { } id ? new(id, reply.TtlMs!.Value, reply.WaitedMs!.Value) : new("", LeaseLimits.MaxTtlMs, 0);
-
-    private Task ReleaseAsync(Lease lease) => lease.Id.Length > 0 ? _leases.ReleaseAsync(lease) : Task.CompletedTask;
 
     private sealed class LoaderHandle(LeaseService leases, Granted<OnceReply> granted, TimeSpan ttl)
         : LeaseHandle(leases, granted.Lease, granted.Reply.FencingToken!.Value, ttl)

@@ -79,38 +79,7 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
     }
 
     [Fact]
-    public async Task Minimum_hold_outlasts_the_release_unless_the_lock_is_reopened()
-    {
-        await using LockServiceClient client = service.NewClient();
-        var once = new LockOptions { MinHold = TimeSpan.FromDays(1) };
-        LockHandle first = (await client.Locks.TryAcquireAsync("reopened", once))!;
-        await first.ReopenAsync();
-
-        LockHandle second = (await client.Locks.TryAcquireAsync("reopened", once))!;
-        await second.DisposeAsync();
-
-        Assert.False(first.IsHeld);
-        Assert.Null(await client.Locks.TryAcquireAsync("reopened"));
-    }
-
-    [Fact]
-    public async Task Completed_run_ends_an_unlimited_wait_with_a_minimum_hold()
-    {
-        await using LockServiceClient client = service.NewClient();
-        var once = new LockOptions { MinHold = TimeSpan.FromDays(1), Wait = Timeout.InfiniteTimeSpan };
-        LockHandle run = await client.Locks.AcquireAsync("ran", once);
-        Task waiting = client.Locks.AcquireAsync("ran", once);
-        await Eventually.TrueAsync("it waits", async () => (await client.Locks.GetAsync("ran")).QueueLength == 1);
-
-        await run.DisposeAsync();
-
-        LockServiceException late = await Assert.ThrowsAsync<LockServiceException>(() => Eventually.CompletesAsync("it ends", waiting));
-        Assert.Equal(run.FencingToken, Assert.IsType<AlreadyRanProblem>(late.Problem).FencingToken);
-        Assert.Null(await Eventually.CompletesAsync("a later request ends", client.Locks.TryAcquireAsync("ran", once)));
-    }
-
-    [Fact]
-    public async Task Grant_that_arrives_too_late_does_not_start_a_minimum_hold()
+    public async Task Grant_that_arrives_too_late_is_requested_again()
     {
         var ttl = TimeSpan.FromSeconds(10);
         using var late = new LateResponse("/acquire", ttl * 0.55);
@@ -120,7 +89,6 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
             "late",
             new LockOptions
             {
-                MinHold = TimeSpan.FromDays(1),
                 Ttl = ttl,
                 Margin = ttl / 2,
                 Wait = TimeSpan.FromSeconds(30),

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using LockService.Contracts.Counters;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,44 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         Assert.False((await client.Locks.GetAsync("report")).Held);
 
         async Task WriteReportAsync(long token, CancellationToken stop) => wasHeld = await client.Locks.VerifyAsync("report", token, stop);
+    }
+
+    [Fact]
+    public async Task Daily_job_runs_until_one_run_has_neither_thrown_nor_lost_its_lock()
+    {
+        await using LockServiceClient client = service.NewClient();
+        string done = $"report:{DateOnly.FromDateTime(DateTime.Today):O}";
+        int runs = 0;
+
+        await Assert.ThrowsAsync<IOException>(RunAsync);
+        await Assert.ThrowsAsync<LeaseLostException>(RunAsync);
+        await Task.WhenAll(RunAsync(), RunAsync());
+
+        Assert.Equal(3, runs);
+
+        async Task RunAsync()
+        {
+            await using LockHandle handle = await client.Locks.AcquireAsync("report", new() { Wait = TimeSpan.FromDays(1) });
+            if (await client.Counters.GetAsync(done) is null)
+            {
+                await WriteReportAsync(handle.FencingToken, handle.Lost);
+                handle.ThrowIfLost();
+                await client.Counters.IncrementAsync(done, new IncrementRequest { TtlMs = 2 * 86_400_000 });
+            }
+        }
+
+        async Task WriteReportAsync(long token, CancellationToken lost)
+        {
+            switch (++runs)
+            {
+                case 1:
+                    throw new IOException();
+                case 2:
+                    await client.Locks.ForceReleaseAsync("report", cancellationToken: CancellationToken.None);
+                    await Eventually.TrueAsync("the loss is signalled", () => lost.IsCancellationRequested);
+                    break;
+            }
+        }
     }
 
     [Fact]

@@ -23,6 +23,10 @@ public sealed class Lockctl : IAsyncDisposable
             ? path
             : System.IO.Path.Combine(AppContext.BaseDirectory, "lockctl");
 
+    /// <summary>Values of <c>TZ</c> for tests of daily jobs: two time zones that are a day apart, and at least an hour before midnight.</summary>
+    public static (string Today, string Tomorrow) TimeZones =>
+        TimeProvider.System.GetUtcNow().Hour == 11 ? ("Etc/GMT+10", "Etc/GMT-14") : ("Etc/GMT+12", "Etc/GMT-12");
+
     /// <summary>The standard output. Completes when the process and all its children have exited.</summary>
     public Task<string> Output { get; }
 

@@ -30,7 +30,7 @@ internal static class CounterCommand
         };
         Option<Duration> ttl = Duration.CreateOption(
             "--ttl",
-            "If this creates the counter, it expires after this time, up to 400d. Default: never."
+            "If the counter has no TTL, it expires after this time, up to 400d. Default: never."
         );
         return new CliCommand(
             "increment",

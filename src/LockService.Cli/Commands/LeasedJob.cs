@@ -18,16 +18,14 @@ internal static class LeasedJob
     /// <param name="name">The resource's name.</param>
     /// <param name="acquire">Acquires the resource, or returns null if the wait ends first.</param>
     /// <param name="holders">Reads the names of the current holders.</param>
-    internal static async Task<int> RunAsync<THandle>(
+    internal static Task<int> RunAsync<THandle>(
         CommandContext context,
         string name,
         Func<CancellationToken, Task<THandle?>> acquire,
         Func<CancellationToken, Task<IEnumerable<string>>> holders
     )
-        where THandle : LeaseHandle
-    {
-        using var signals = new Signals();
-        try
+        where THandle : LeaseHandle =>
+        Signals.HandleAsync(async signals =>
         {
             Task<THandle?> acquiring = acquire(signals.Stop);
             if (context.Get(CommonOptions.Wait).Time != TimeSpan.Zero)
@@ -43,22 +41,26 @@ internal static class LeasedJob
             }
 
             return await RunAsync(context, name, held, signals);
-        }
-        catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
-        {
-            return signals.ExitCode;
-        }
-    }
+        });
 
-    /// <summary>Runs the command under a lease that is already held, and forwards signals to it.</summary>
-    internal static async Task<int> RunAsync(CommandContext context, string name, LeaseHandle held, Signals signals)
+    /// <summary>Runs the command under a lease that is already held, and forwards signals to it. A period is for <c>--once-per</c>.</summary>
+    internal static async Task<int> RunAsync(CommandContext context, string name, LeaseHandle held, Signals signals, string? period = null)
     {
         var environment = new Dictionary<string, string>
         {
             ["LOCKSERVICE_NAME"] = name,
             ["LOCKSERVICE_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture),
         };
-        var job = new Job(context.Get(CommonOptions.Job), held.Lease, context.Get(CommonOptions.Ttl).Time) { Environment = environment };
+        if (period is not null)
+        {
+            environment["LOCKSERVICE_PERIOD"] = period;
+        }
+
+        var job = new Job(context.Get(CommonOptions.Job), held.Lease, context.Get(CommonOptions.Ttl).Time)
+        {
+            Environment = environment,
+            FailsIfSignalled = period is not null,
+        };
         int exitCode = await job.RunAsync(signals);
         if (exitCode == ExitCodes.Lost && !held.IsHeld)
         {

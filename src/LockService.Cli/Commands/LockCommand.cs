@@ -25,7 +25,7 @@ internal static class LockCommand
             Release(),
             ForceRelease(),
             ReadCommands.Get(ResourceKind.Locks, "report"),
-            ReadCommands.List(ResourceKind.Locks, "List locks that are held. Includes locks in a lock delay or minimum hold."),
+            ReadCommands.List(ResourceKind.Locks, "List locks that are held or in a lock delay."),
             ReadCommands.Watch(ResourceKind.Locks, "report"),
         };
 
@@ -47,7 +47,7 @@ internal static class LockCommand
             Shared,
             owner,
         };
-        return command.Writes(async context =>
+        return command.Writes(context =>
         {
             AcquireRequest Request(long waitMs) =>
                 new()
@@ -59,8 +59,7 @@ internal static class LockCommand
                 };
 
             // Locks.AcquireAsync would return a handle, which releases the lock when this process ends.
-            using var signals = new Signals();
-            try
+            return Signals.HandleAsync(async signals =>
             {
                 Granted<LeaseReply>? granted = await context.Client.Leases.AcquireAsync<AcquireRequest, LeaseReply>(
                     PathOf(context, "acquire"),
@@ -72,11 +71,7 @@ internal static class LockCommand
                 );
                 context.Print(granted!.Reply, granted.Reply.LeaseId);
                 return 0;
-            }
-            catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
-            {
-                return signals.ExitCode;
-            }
+            });
         });
     }
 
@@ -118,7 +113,7 @@ internal static class LockCommand
     private static CliCommand ForceRelease() =>
         new CliCommand(
             "force-release",
-            "Revoke the leases of all holders. Also ends a lock delay or minimum hold.",
+            "Revoke the leases of all holders. Also ends a lock delay.",
             "lockctl lock force-release report --reason 'the job hangs'"
         )
         {
@@ -138,7 +133,7 @@ internal static class LockCommand
                 state switch
                 {
                     { Held: true } => $"revoked {name} from {Holders.Name(state.Holders.Select(holder => holder.Owner))}.",
-                    { LockDelayRemainingMs: not null } => $"ended the lock delay or minimum hold of {name}.",
+                    { LockDelayRemainingMs: not null } => $"ended the lock delay of {name}.",
                     _ => $"{name} was not held.",
                 }
             );

@@ -222,6 +222,7 @@ internal static class QueueCommand
         var job = new Job(context.Get(CommonOptions.Job), lease, context.Get(CommonOptions.Ttl).Time)
         {
             Input = message.Body.Utf8,
+            FailsIfSignalled = true,
             Environment = new Dictionary<string, string>
             {
                 ["LOCKSERVICE_NAME"] = context.Get(s_queue),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using LockService.Cli.Jobs;
 using LockService.Client;
 using LockService.Contracts.Locks;
 
@@ -11,12 +12,12 @@ internal static class RunCommand
 
     private static readonly Option<Duration> s_period = Duration.CreateOption(
         "--once-per",
-        "Run the command only once per period, however many machines try. From 1s to 31d."
+        $"Run the command only once per period, however many machines try: {Period.Choices}."
     );
 
     private static readonly Option<bool> s_countFailures = new("--count-failures")
     {
-        Description = "With --once-per: a failed run also uses up the period.",
+        Description = "With --once-per: a run that fails also counts as done, unless it was interrupted.",
     };
 
     internal static Command Create()
@@ -51,19 +52,9 @@ internal static class RunCommand
             Wait = context.Get(CommonOptions.Wait).Time,
             Mode = context.Get(LockCommand.Shared) ? LockMode.Shared : LockMode.Exclusive,
         };
-        if (context.Get(s_period).IfGiven is not { } period)
+        if (context.Get(s_period).IfGiven is null)
         {
-            return LeasedJob.RunAsync(
-                context,
-                name,
-                stop => locks.TryAcquireAsync(name, options, stop),
-                async stop => (await locks.GetAsync(name, stop)).Holders.Select(holder => holder.Owner)
-            );
-        }
-
-        if (period < OncePerPeriod.Shortest || period > OncePerPeriod.Longest)
-        {
-            throw new ArgumentException($"--once-per must be a duration from 1s to 31d, but is '{context.Get(s_period)}'.");
+            return LeasedJob.RunAsync(context, name, stop => locks.TryAcquireAsync(name, options, stop), HoldersAsync);
         }
 
         if (options.Mode == LockMode.Shared)
@@ -71,6 +62,10 @@ internal static class RunCommand
             throw new ArgumentException("--once-per cannot be combined with --shared.");
         }
 
-        return OncePerPeriod.RunAsync(context, name, period, options, context.Get(s_countFailures));
+        var job = new OncePerPeriod(context, name, Period.Of(context.Get(s_period)), context.Get(s_countFailures));
+        return Signals.HandleAsync(signals => job.RunAsync(options, HoldersAsync, signals));
+
+        async Task<IEnumerable<string>> HoldersAsync(CancellationToken stop) =>
+            (await locks.GetAsync(name, stop)).Holders.Select(holder => holder.Owner);
     }
 }

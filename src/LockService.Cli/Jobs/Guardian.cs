@@ -45,18 +45,9 @@ internal static unsafe class Guardian
     private static volatile bool s_hasJobEnded;
     private static bool s_isOrphaned;
 
-    internal static int Run(string[] command)
+    internal static int Run(bool failsIfSignalled, string[] command)
     {
-        Posix.Ignore(
-            Posix.Hangup,
-            Posix.Interrupt,
-            Posix.Quit,
-            Posix.Pipe,
-            Posix.Terminate,
-            Posix.TerminalStop,
-            Posix.TerminalInput,
-            Posix.TerminalOutput
-        );
+        Posix.Ignore(Posix.Pipe, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput);
         Posix.ExpectChildren();
         if (s_tracksDescendants)
         {
@@ -78,7 +69,12 @@ internal static unsafe class Guardian
             return ExitCodes.Lost;
         }
 
-        int job = Posix.Spawn(command[0], command, PosixJob.OwnEnvironment, ownGroup: false);
+        if (ExitCodeOfSignal() is { } cancelled)
+        {
+            return cancelled;
+        }
+
+        int job = Posix.Spawn(command[0], command, PosixJob.OwnEnvironment, ownGroup: false, blocked: []);
         if (job < 0)
         {
             ErrorOutput.Write($"{command[0]}: {Reason(command[0], -job)}");
@@ -86,8 +82,17 @@ internal static unsafe class Guardian
         }
 
         new Thread(() => WatchOrDie(deadline)) { IsBackground = true }.Start();
-        return WaitFor(job);
+        int exitCode = WaitFor(job);
+        int? signalled = failsIfSignalled ? ExitCodeOfSignal() : null;
+        return s_isOverdue ? ExitCodes.Lost : signalled ?? exitCode;
     }
+
+    /// <summary>
+    /// Returns 128 plus the number of a termination signal that the process group has received, if any. <c>lockctl</c> cannot know this,
+    /// because Ctrl-C bypasses it. The guardian is started with these signals blocked, so they stay pending. A handler would run on
+    /// another thread, and race with the exit of the job.
+    /// </summary>
+    private static int? ExitCodeOfSignal() => ExitCodes.Signal + Signals.Numbers.Where(Posix.IsPending).Max(signal => (int?)signal);
 
     /// <summary>Explains why a program cannot be started, in the wording of a shell.</summary>
     private static string Reason(string program, int error)
@@ -131,7 +136,7 @@ internal static unsafe class Guardian
             }
         }
 
-        return s_isOverdue ? ExitCodes.Lost : exitCode;
+        return exitCode;
     }
 
     /// <summary>If the watchdog thread fails, the job must not keep running unsupervised.</summary>
@@ -168,7 +173,7 @@ internal static unsafe class Guardian
             }
             else if (now >= deadline.TerminateAt && !s_isOverdue)
             {
-                // Signal the whole group. The guardian itself ignores SIGTERM.
+                // Signal the whole group. The guardian itself blocks SIGTERM.
                 s_isOverdue = true;
                 Posix.Signal(-Environment.ProcessId, Posix.Terminate);
             }

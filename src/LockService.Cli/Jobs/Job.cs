@@ -27,6 +27,12 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
     /// <summary>The job's standard input; null to inherit it.</summary>
     internal ReadOnlyMemory<byte>? Input { get; init; }
 
+    /// <summary>
+    /// Whether a termination signal replaces the job's exit code with 128 plus the signal's number. Many programs handle SIGTERM and exit
+    /// with 0, which must not mark unfinished work as done.
+    /// </summary>
+    internal bool FailsIfSignalled { get; init; }
+
     /// <summary>Runs the job until it exits or the lease is lost. None of its processes is left afterwards.</summary>
     /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
     /// <returns>The job's exit code, or one of <see cref="ExitCodes"/>.</returns>

@@ -33,11 +33,12 @@ internal static unsafe partial class Posix
     /// <summary>A buffer size that exceeds every C library's opaque spawn structures.</summary>
     private const int Opaque = 512;
 
-    /// <summary>Starts a program with default signal dispositions and an empty signal mask.</summary>
+    /// <summary>Starts a program with default signal dispositions.</summary>
     /// <param name="file">The program, which is searched for on the PATH.</param>
     /// <param name="command">Its argv, starting with its name.</param>
     /// <param name="environment">Its complete environment.</param>
     /// <param name="ownGroup">Whether it becomes the leader of a new process group.</param>
+    /// <param name="blocked">The signals that are blocked in it.</param>
     /// <param name="descriptors">File descriptors to pass to it, and their numbers in the child.</param>
     /// <returns>The process id, or the negated error number.</returns>
     internal static int Spawn(
@@ -45,6 +46,7 @@ internal static unsafe partial class Posix
         IReadOnlyList<string> command,
         IEnumerable<string> environment,
         bool ownGroup,
+        IEnumerable<int> blocked,
         params ReadOnlySpan<(int From, int To)> descriptors
     )
     {
@@ -61,6 +63,11 @@ internal static unsafe partial class Posix
         FillSet(signals);
         SetSignalDefaults(attributes, signals);
         EmptySet(signals);
+        foreach (int signal in blocked)
+        {
+            AddToSet(signals, signal);
+        }
+
         SetSignalMask(attributes, signals);
         SetFlags(attributes, (short)(SetDefaults | SetMask | (ownGroup ? SetGroup : 0)));
         byte** arguments = ToNative(command);
@@ -104,6 +111,14 @@ internal static unsafe partial class Posix
 
         end = new ProcessEnd(status);
         return child;
+    }
+
+    /// <summary>Whether a blocked signal has been sent to this process.</summary>
+    internal static bool IsPending(int signal)
+    {
+        byte* pending = stackalloc byte[Opaque];
+        ReadPending(pending);
+        return IsInSet(pending, signal) == 1;
     }
 
     /// <summary>Sets signals to be ignored.</summary>
@@ -203,6 +218,15 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", EntryPoint = "sigemptyset")]
     private static partial void EmptySet(byte* signals);
+
+    [LibraryImport("libc", EntryPoint = "sigaddset")]
+    private static partial void AddToSet(byte* signals, int signal);
+
+    [LibraryImport("libc", EntryPoint = "sigismember")]
+    private static partial int IsInSet(byte* signals, int signal);
+
+    [LibraryImport("libc", EntryPoint = "sigpending")]
+    private static partial void ReadPending(byte* signals);
 
     private static byte** ToNative(IReadOnlyList<string> texts)
     {

@@ -92,9 +92,10 @@ internal sealed class PosixJob(Job job)
             IEnumerable<string> inherited = OwnEnvironment.Where(variable => !job.Environment.ContainsKey(variable.Split('=')[0]));
             int guardian = Posix.Spawn(
                 Environment.ProcessPath!,
-                [Guardian.Name, Guardian.Command, .. job.Command],
+                [Guardian.Name, Guardian.Command, job.FailsIfSignalled.ToString(), .. job.Command],
                 inherited.Concat(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
                 ownGroup: true,
+                blocked: Signals.Numbers,
                 [.. descriptors]
             );
             deadlines.DisposeLocalCopyOfClientHandle();

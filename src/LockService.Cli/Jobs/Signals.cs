@@ -29,14 +29,38 @@ internal sealed class Signals : IDisposable
         _registrations = [.. s_numbers.Keys.Select(signal => PosixSignalRegistration.Create(signal, Take))];
     }
 
+    /// <summary>The numbers of the termination signals.</summary>
+    internal static IEnumerable<int> Numbers => s_numbers.Values;
+
     /// <summary>Cancelled by a signal that arrives while no job is running.</summary>
     internal CancellationToken Stop => _stop.Token;
 
     /// <summary>128 plus the number of the signal that cancelled <see cref="Stop"/>.</summary>
     internal int ExitCode { get; private set; }
 
-    /// <summary>Passes the numbers of later signals to a callback; null stops forwarding.</summary>
-    internal void ForwardTo(Action<int>? forward) => _forward = forward;
+    /// <summary>Handles signals during an action. Returns its exit code, or <see cref="ExitCode"/> if a signal has cancelled it.</summary>
+    internal static async Task<int> HandleAsync(Func<Signals, Task<int>> action)
+    {
+        using var signals = new Signals();
+        try
+        {
+            return await action(signals);
+        }
+        catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+        {
+            return signals.ExitCode;
+        }
+    }
+
+    /// <summary>Passes the numbers of signals to a callback, including one that arrived while the job was starting; null stops forwarding.</summary>
+    internal void ForwardTo(Action<int>? forward)
+    {
+        _forward = forward;
+        if (_stop.IsCancellationRequested)
+        {
+            forward?.Invoke(ExitCode - ExitCodes.Signal);
+        }
+    }
 
     public void Dispose()
     {

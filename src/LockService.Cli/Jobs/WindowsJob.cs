@@ -33,10 +33,12 @@ internal static class WindowsJob
         using JobObject processes = JobObject.Create(name);
 
         // The console itself sends Ctrl-C to the job, so there is nothing to forward.
-        signals?.ForwardTo(_ => { });
+        int? signalled = null;
+        signals?.ForwardTo(signal => signalled = ExitCodes.Signal + signal);
         try
         {
-            return await SuperviseGuardianAsync(job, name, receivesCtrlC: signals is not null);
+            int exitCode = await SuperviseGuardianAsync(job, name, receivesCtrlC: signals is not null);
+            return job.FailsIfSignalled ? signalled ?? exitCode : exitCode;
         }
         finally
         {

@@ -34,15 +34,12 @@ internal sealed record ResourceKind(
             ["lock", "held by", "token", "held for", "expires in", "waiting"],
             (client, prefix, isOneLevel, stop) =>
                 RowsOf(client.Locks.ListAsync(prefix, stop), isOneLevel, state =>
-                    Row.Of(
-                        state,
-                        CellsOf(state.Name, state.Holders, Number(state.QueueLength), state.LockDelayRemainingMs, state.LastOwner)
-                    )
+                    Row.Of(state, CellsOf(state.Name, state.Holders, Number(state.QueueLength), state.LockDelayRemainingMs))
                 ),
             async (client, name, stop) =>
             {
                 var state = await client.Locks.GetAsync(name, stop);
-                return Row.Of(state, CellsOf(state.Name, state.Holders, WaitersOf(state), state.LockDelayRemainingMs, state.LastOwner));
+                return Row.Of(state, CellsOf(state.Name, state.Holders, WaitersOf(state), state.LockDelayRemainingMs));
             },
             (client, name, stop) =>
                 client
@@ -139,11 +136,11 @@ internal sealed record ResourceKind(
 
     internal static string[] VersionColumns => ["version", "bytes", "modified", "by", "comment"];
 
-    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, string waiting, long? delayMs, string? lastOwner)
+    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, string waiting, long? delayMs)
     {
         if (holders.Count == 0 && delayMs is not null)
         {
-            return [name, lastOwner is null ? "(lock delay)" : $"(minimum hold of {lastOwner})", "", "", Time(delayMs), waiting];
+            return [name, "(lock delay)", "", "", Time(delayMs), waiting];
         }
 
         return

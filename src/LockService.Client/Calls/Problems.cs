@@ -20,7 +20,6 @@ internal static class Problems
         [ErrorCodes.LimitMismatch] = typeof(LimitMismatchProblem),
         [ErrorCodes.QuotaExceeded] = typeof(QuotaExceededProblem),
         [GroupErrorCodes.TooFewMembers] = typeof(TooFewMembersProblem),
-        [LockErrorCodes.AlreadyRan] = typeof(AlreadyRanProblem),
         [LockErrorCodes.Held] = typeof(LockHeldProblem),
         [RateLimitErrorCodes.RateLimited] = typeof(RateLimitedProblem),
         [SemaphoreErrorCodes.NoPermits] = typeof(NoPermitsProblem),

@@ -43,12 +43,6 @@ internal sealed class Lease : IDisposable
     /// <summary>The path of the request that acquired the lease. Its release goes to the same instance.</summary>
     internal string? Route { get; init; }
 
-    /// <summary>Whether this is a lock with a minimum hold, whose release tells other clients that a job is done.</summary>
-    internal bool HasMinHold { get; init; }
-
-    /// <summary>Whether a release would count a job as done although it lost its lease. Such a lease is left to expire.</summary>
-    internal bool IsInterruptedJob => HasMinHold && !IsHeld;
-
     /// <summary>Cancelled an instant after the watchdog or a read of <see cref="IsHeld"/> finds that the lease is lost.</summary>
     internal CancellationToken Lost => _isLost && !_lost.IsCancellationRequested ? new CancellationToken(canceled: true) : _lost.Token;
 

@@ -52,7 +52,6 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <param name="isTry">Whether to return null instead of throwing if the resource is taken.</param>
     /// <param name="options">The wait and the TTL.</param>
     /// <param name="cancellationToken">Leaves the queue. A grant that races with the cancellation is released.</param>
-    /// <param name="reopen">Releases an unused lock that has a minimum hold; null for any other lease.</param>
     /// <exception cref="LockServiceException">The service rejected the request, or was unavailable until the wait ended.</exception>
     internal async Task<Granted<TReply>?> AcquireAsync<TRequest, TReply>(
         string path,
@@ -60,8 +59,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         Func<TReply, LeaseTerms> terms,
         bool isTry,
         LeaseOptions options,
-        CancellationToken cancellationToken,
-        Func<Lease, Task>? reopen = null
+        CancellationToken cancellationToken
     )
         where TReply : class
     {
@@ -73,8 +71,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         long start = _clock.GetTimestamp();
         try
         {
-            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, reopen, cancellationToken)
-                .ConfigureAwait(false);
+            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, cancellationToken).ConfigureAwait(false);
             outcome = granted is null ? "timeout" : "granted";
 
             // A client that only reads a cached value gets a placeholder without an id.
@@ -90,7 +87,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             outcome = "cancelled";
             throw;
         }
-        catch (LockServiceException e) when (IsTaken(e.Code))
+        catch (LockServiceException e) when (s_timeoutCodes.Contains(e.Code))
         {
             outcome = "timeout";
             throw;
@@ -112,7 +109,6 @@ internal sealed partial class LeaseService : IAsyncDisposable
         Func<TReply, LeaseTerms> terms,
         bool isTry,
         LeaseOptions options,
-        Func<Lease, Task>? reopen,
         CancellationToken cancellationToken
     )
         where TReply : class
@@ -120,7 +116,6 @@ internal sealed partial class LeaseService : IAsyncDisposable
         long start = _clock.GetTimestamp();
         bool isUnlimited = options.Wait == Timeout.InfiniteTimeSpan;
         TimeSpan wait = options.Wait;
-        Func<Lease, Task> release = reopen ?? ReleaseAsync;
         Call? lastCall = null;
         while (true)
         {
@@ -133,7 +128,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             }
             catch (OperationCanceledException) when (lastCall is not null)
             {
-                ReleaseInBackground(() => WithdrawAsync(lastCall, terms, release));
+                ReleaseInBackground(() => WithdrawAsync(lastCall, terms));
                 throw;
             }
 
@@ -141,18 +136,14 @@ internal sealed partial class LeaseService : IAsyncDisposable
             {
                 TReply reply = result.Read<TReply>();
                 LeaseTerms granted = terms(reply);
-                var lease = new Lease(granted.LeaseId, result.SentAt, granted.Duration, options.MarginOrDefault, _clock)
-                {
-                    Route = path,
-                    HasMinHold = reopen is not null,
-                };
+                var lease = new Lease(granted.LeaseId, result.SentAt, granted.Duration, options.MarginOrDefault, _clock) { Route = path };
                 if (lease.IsHeld)
                 {
                     return new Granted<TReply>(reply, lease);
                 }
 
                 // The response arrived so late that the lease has almost expired. Release it, or it would block the next attempt.
-                await release(lease).ConfigureAwait(false);
+                await ReleaseAsync(lease).ConfigureAwait(false);
                 if (!isUnlimited && _clock.GetElapsedTime(start) - _retryTimeout > options.Wait)
                 {
                     throw TtlTooShort(options.Ttl);
@@ -161,7 +152,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             else if (result.Problem.Code != ErrorCodes.LeaseLost)
             {
                 // LeaseLost is not final: an earlier attempt was granted, and that lease expired before the retry arrived.
-                return isTry && IsTaken(result.Problem.Code) ? null : throw new LockServiceException(result.Problem);
+                return isTry && s_timeoutCodes.Contains(result.Problem.Code) ? null : throw new LockServiceException(result.Problem);
             }
 
             wait = isUnlimited ? wait : Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
@@ -180,15 +171,12 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>Returns the handle of a lease that this client holds, or null.</summary>
     internal LeaseHandle? Find(string leaseId) => _renewals.FindHolder(leaseId) as LeaseHandle;
 
-    /// <summary>Releases a lease. If its job was interrupted or the service is unavailable, the lease is left to expire.</summary>
-    internal async Task ReleaseAsync(Lease lease)
+    /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
+    internal Task ReleaseAsync(Lease lease)
     {
-        bool isInterruptedJob = lease.IsInterruptedJob;
         Forget(lease);
-        if (!isInterruptedJob)
-        {
-            await ReleaseAsync([lease]).ConfigureAwait(false);
-        }
+        bool isPlaceholder = lease.Id.Length == 0;
+        return isPlaceholder ? Task.CompletedTask : ReleaseAsync([lease]);
     }
 
     /// <summary>
@@ -199,16 +187,6 @@ internal sealed partial class LeaseService : IAsyncDisposable
         lease.GiveUp();
         ReleaseInBackground(() => ReleaseAsync(lease));
     }
-
-    /// <summary>Releases a lock and ends its minimum hold. If the service is unavailable, the lease expires, which has the same effect.</summary>
-    internal async Task ReopenAsync(string name, Lease lease)
-    {
-        Forget(lease);
-        await ReleaseAsync([lease], ReopenCall(name, lease)).ConfigureAwait(false);
-    }
-
-    internal static Call ReopenCall(string name, Lease lease) =>
-        Call.EndLease($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true });
 
     /// <summary>Stops renewing a lease that another request has ended.</summary>
     internal void Forget(Lease lease)
@@ -223,7 +201,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         IReadOnlyList<Lease> held = _renewals.RemoveAll();
         _renewals.Dispose();
         _revoked.Dispose();
-        foreach (Lease[] part in held.Where(lease => !lease.IsInterruptedJob).Chunk(RenewLeasesRequest.MaxLeases))
+        foreach (Lease[] part in held.Chunk(RenewLeasesRequest.MaxLeases))
         {
             Array.ForEach(part, lease => lease.GiveUp());
             await ReleaseAsync(part).ConfigureAwait(false);
@@ -239,21 +217,15 @@ internal sealed partial class LeaseService : IAsyncDisposable
         await cleanup.WaitAsync(s_maxCleanupTime, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private Task ReleaseAsync(Lease[] leases) =>
-        ReleaseAsync(
-            leases,
-            Call.EndLease("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] }) with
-            {
-                Route = leases[0].Route,
-            }
-        );
-
-    private async Task ReleaseAsync(Lease[] leases, Call call)
+    private async Task ReleaseAsync(Lease[] leases)
     {
         if (Array.TrueForAll(leases, lease => lease.HasEnded))
         {
             return;
         }
+
+        var request = new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] };
+        Call call = Call.EndLease("/v1/leases/release", request) with { Route = leases[0].Route };
 
         // The service starts counting later than the client, so it may still hold a lease that has expired here.
         TimeSpan remaining = leases.Max(lease => lease.Remaining);
@@ -282,7 +254,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// The service keeps the queue position of a disconnected request for a retry, and cancellation races with the grant. A retry with the
     /// same idempotency key and no wait gives up the position. If it returns a lease instead, that lease is released.
     /// </summary>
-    private async Task WithdrawAsync<TReply>(Call call, Func<TReply, LeaseTerms> terms, Func<Lease, Task> release)
+    private async Task WithdrawAsync<TReply>(Call call, Func<TReply, LeaseTerms> terms)
     {
         using var limit = new CancellationTokenSource(_retryTimeout);
         try
@@ -291,7 +263,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             if (result.Problem is null)
             {
                 LeaseTerms granted = terms(result.Read<TReply>());
-                await release(new Lease(granted.LeaseId, result.SentAt, granted.Duration, TimeSpan.Zero, _clock) { Route = call.Path })
+                await ReleaseAsync(new Lease(granted.LeaseId, result.SentAt, granted.Duration, TimeSpan.Zero, _clock) { Route = call.Path })
                     .ConfigureAwait(false);
             }
             else if (result.IsTransient)
@@ -304,9 +276,6 @@ internal sealed partial class LeaseService : IAsyncDisposable
             Log.NotWithdrawn(_logger, "the service did not respond in time.");
         }
     }
-
-    /// <summary><c>already-ran</c> is not a timeout, so it ends even an unlimited wait. A resend would run the job again.</summary>
-    private static bool IsTaken(string code) => code == LockErrorCodes.AlreadyRan || s_timeoutCodes.Contains(code);
 
     private static LockServiceException TtlTooShort(TimeSpan ttl)
     {

@@ -108,6 +108,7 @@ public sealed class DocumentTests()
         var start = new ProcessStartInfo("bash", ["-c", script.ToString()]) { WorkingDirectory = directory, RedirectStandardOutput = true };
         start.Environment["PATH"] = s_path;
         start.Environment["LOCKSERVICE_URL"] = Cluster.One.Address.ToString().TrimEnd('/');
+        start.Environment["TZ"] = Lockctl.TimeZones.Today;
         using Process bash = Process.Start(start)!;
         var output = new ConcurrentQueue<string?>();
         bash.OutputDataReceived += (_, line) => output.Enqueue(line.Data);

@@ -221,18 +221,6 @@ public sealed class CommandLineTests(ServiceFixture service)
     }
 
     [Fact]
-    public async Task Lock_in_its_minimum_hold_is_listed_with_its_last_owner()
-    {
-        await using LockServiceClient client = service.NewClient();
-        var options = new LockOptions { MinHold = TimeSpan.FromDays(1) };
-        await (await client.Locks.AcquireAsync("daily-report", options)).DisposeAsync();
-
-        (_, string output) = await ReadAsync("lock", "list", "--prefix", "daily-report");
-
-        Assert.Contains("(minimum hold of ", output, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Names_with_slashes_are_listed_like_folders()
     {
         await using LockServiceClient client = service.NewClient();

@@ -32,6 +32,7 @@ public sealed partial class DocumentTests : IAsyncLifetime
         var start = new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true };
         start.Environment["LOCKSERVICE_URL"] = _service.Address.ToString();
         start.Environment["PATH"] = $"{Path.GetDirectoryName(Lockctl.Path)}:{start.Environment["PATH"]}";
+        start.Environment["TZ"] = Lockctl.TimeZones.Today;
         using Process bash = Process.Start(start)!;
         string printed = await bash.StandardOutput.ReadToEndAsync();
         await bash.WaitForExitAsync();

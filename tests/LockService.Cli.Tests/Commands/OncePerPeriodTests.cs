@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using LockService.Client;
+using LockService.Contracts.Counters;
 using LockService.Testing;
 using Xunit;
 
@@ -7,122 +9,153 @@ namespace LockService.Cli.Tests.Commands;
 /// <summary><c>lockctl run --once-per</c>: several machines try, and one runs the command.</summary>
 [Collection(SharedService.Name)]
 [Trait("Category", "Integration")]
-public sealed class OncePerPeriodTests(ServiceFixture service) : IDisposable
+public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposable
 {
+    private const string UntilEnd = "until [ -e \"$0.end\" ]; do sleep 0.05; done";
+
     private readonly string _name = $"nightly-{Guid.NewGuid():n}";
+    private readonly (string Today, string Tomorrow) _zones = Lockctl.TimeZones;
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-");
+    private readonly LockServiceClient _client = service.NewClient();
 
-    private string Runs => Path.Combine(_directory.FullName, "runs");
+    private string Log => Path.Combine(_directory.FullName, "runs");
 
-    private int RunCount => File.Exists(Runs) ? File.ReadAllLines(Runs).Length : 0;
+    /// <summary>The period of each run that has started.</summary>
+    private string[] Runs => File.Exists(Log) ? File.ReadAllLines(Log) : [];
 
-    public void Dispose() => _directory.Delete(recursive: true);
+    public ValueTask DisposeAsync()
+    {
+        _directory.Delete(recursive: true);
+        return _client.DisposeAsync();
+    }
 
     [Fact]
-    public async Task One_of_several_clients_runs_the_command_and_the_others_name_it()
+    public async Task One_of_several_clients_runs_the_command_and_the_others_name_the_period()
     {
-        Lockctl[] servers = [.. Enumerable.Range(0, 3).Select(_ => Start("1d", "sleep 0.5"))];
-        foreach (Lockctl server in servers)
+        (int ExitCode, string Errors)[] servers = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RunAsync("1d", "sleep 0.5")));
+
+        string today = Assert.Single(Runs);
+        string done = $"lockctl: {_name} is already done for {today}.";
+        Assert.Equal([(0, ""), (0, done), (0, done)], servers.Order());
+        CounterReply counter = (await _client.Counters.GetAsync($"{_name}:{today}"))!;
+        Assert.Equal((1, 48), (counter.Value, Math.Round(counter.ExpiresInMs!.Value / 3_600_000.0)));
+    }
+
+    [Fact]
+    public async Task Shell_commands_in_the_guide_name_the_same_periods_as_lockctl()
+    {
+        string guide = await File.ReadAllTextAsync(Repository.File("docs/guides/lockctl.md"));
+        MatchCollection rows = Regex.Matches(guide, @"^\| `(\d+[dhm])`.*\| `(.*date.*)` \|$", RegexOptions.Multiline);
+
+        Assert.Equal(6, rows.Count);
+        foreach (Match row in rows)
         {
-            Assert.Equal(0, await server.EndAsync());
+            // A period may end while lockctl starts, so its name is either the one before or the one after.
+            string print = $"echo $({row.Groups[2].Value})";
+            string script = $"{print}; \"$0\" run {_name}-$1 --once-per $1 -- printenv LOCKSERVICE_PERIOD; {print}";
+            await using var shell = Lockctl.StartCommand(
+                service.Address,
+                ["TZ=Asia/Kolkata", "sh", "-c", script, Lockctl.Path, row.Groups[1].Value]
+            );
+            string[] names = (await shell.Output).TrimEnd().Split('\n');
+
+            Assert.Equal(3, names.Length);
+            Assert.Contains(names[1], new[] { names[0], names[2] });
         }
-
-        string[] reported = await Task.WhenAll(servers.Select(server => server.Errors));
-        (int lateExit, _, string lateErrors) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true"));
-
-        Lockctl runner = servers[Array.IndexOf(reported, "")];
-        string line = $"lockctl: {_name} was run by {Environment.MachineName}:{runner.Id}.";
-        Assert.Equal(1, RunCount);
-        Assert.Equal(["", line, line], reported.Select(text => text.TrimEnd()).Order());
-        Assert.Equal((0, line), (lateExit, lateErrors));
-    }
-
-    [Theory]
-    [InlineData(0, 1)]
-    [InlineData(3, 2)]
-    public async Task Waiters_repeat_a_run_that_outlasts_its_period_only_if_it_fails(int exitCode, int expectedRuns)
-    {
-        await using Lockctl first = Start("1s", $"while [ ! -e \"$0.end\" ]; do sleep 0.05; done; sleep 1; exit {exitCode}");
-        await Eventually.TrueAsync("the first client runs the command", () => RunCount == 1);
-        await using Lockctl second = Start("1m", "true");
-        await using Lockctl third = Start("1m", "true");
-        await using var observer = new LockServiceClient(new LockServiceOptions { Url = service.Address });
-        await Eventually.TrueAsync("the other two are queued", async () => (await observer.Locks.GetAsync(_name)).QueueLength == 2);
-
-        await File.WriteAllTextAsync($"{Runs}.end", "");
-
-        Assert.Equal((exitCode, 0, 0), (await first.EndAsync(), await second.EndAsync(), await third.EndAsync()));
-        Assert.Equal(expectedRuns, RunCount);
     }
 
     [Fact]
-    public async Task Command_runs_again_after_the_period()
+    public async Task Standby_takes_over_from_a_command_that_fails()
     {
-        await Lockctl.RunAsync(service.Address, Arguments("2s", "true"));
+        await using Lockctl failing = await StartRunnerAsync($"{UntilEnd}; exit 3");
+        await using Lockctl standby = Start("1d", "true");
+        await Eventually.TrueAsync("the standby is queued", async () => (await _client.Locks.GetAsync(_name)).QueueLength == 1);
 
-        await Eventually.TrueAsync("it runs again", async () =>
-        {
-            await Lockctl.RunAsync(service.Address, Arguments("1h", "true"));
-            return RunCount == 2;
-        });
+        await File.WriteAllTextAsync($"{Log}.end", "");
+
+        Assert.Equal((3, 0, 2), (await failing.EndAsync(), await standby.EndAsync(), Runs.Length));
     }
 
     [Fact]
-    public async Task A_command_that_fails_frees_the_period_and_the_next_one_runs_it()
+    public async Task Takeover_from_a_killed_runner_does_not_postpone_the_next_period()
     {
-        await using Lockctl failing = Start("1d", "sleep 1; exit 3");
-        await Eventually.TrueAsync("it runs", () => RunCount == 1);
-        await using Lockctl next = Start("1d", "true");
-
-        Assert.Equal(3, await failing.EndAsync());
-        Assert.Equal(0, await next.EndAsync());
-        Assert.Equal(2, RunCount);
-    }
-
-    [Fact]
-    public async Task Failed_command_uses_up_the_period_with_count_failures()
-    {
-        Assert.Equal(3, (await Lockctl.RunAsync(service.Address, Arguments("1d", "exit 3", "--count-failures"))).ExitCode);
-        Assert.Equal(0, (await Lockctl.RunAsync(service.Address, Arguments("1d", "true"))).ExitCode);
-
-        Assert.Equal(1, RunCount);
-    }
-
-    [Fact]
-    public async Task When_the_runner_is_killed_the_next_one_runs_the_command_after_its_lease()
-    {
-        await using Lockctl killed = Start("1d", "sleep 100", "--ttl", "10s");
-        await Eventually.TrueAsync("it runs", () => RunCount == 1);
-        await using Lockctl next = Start("1d", "true");
+        await using Lockctl killed = await StartRunnerAsync(UntilEnd, "--ttl", "10s");
         await killed.SignalAsync("KILL");
 
-        Assert.Equal(0, await next.EndAsync());
-        Assert.Equal(2, RunCount);
+        Assert.Equal((0, ""), await RunAsync("1d", "true"));
+        await using var tomorrow = Lockctl.Start(service.Address, [$"TZ={_zones.Tomorrow}"], Arguments("1d", "true"));
+
+        Assert.Equal(0, await tomorrow.EndAsync());
+        Assert.Equal([2, 1], Runs.CountBy(day => day).Select(day => day.Value));
     }
 
     [Fact]
-    public async Task Client_that_does_not_wait_names_the_current_runner()
+    public async Task Command_that_exits_with_0_after_lockctl_got_SIGTERM_is_not_done()
     {
-        await using Lockctl runner = Start("1d", "sleep 100");
-        await Eventually.TrueAsync("it runs", () => RunCount == 1);
+        await using Lockctl runner = await StartRunnerAsync(UntilEnd);
 
-        (int exitCode, _, string reported) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true", "--wait", "0"));
+        await runner.SignalAsync("TERM");
 
-        Assert.Equal($"lockctl: {_name} is being run by {Environment.MachineName}:{runner.Id}.", reported);
-        Assert.Equal((0, 1), (exitCode, RunCount));
+        Assert.Equal((143, false), (await runner.EndAsync(), await IsDoneAsync()));
+    }
+
+    [Fact]
+    public async Task Command_that_loses_its_lease_is_not_done()
+    {
+        await using Lockctl runner = await StartRunnerAsync(UntilEnd, "--count-failures");
+
+        await _client.Locks.ForceReleaseAsync(_name);
+
+        Assert.Equal((124, false), (await runner.EndAsync(), await IsDoneAsync()));
     }
 
     [Theory]
-    [InlineData("--once-per", "0")]
-    [InlineData("--once-per", "32d")]
-    [InlineData("--once-per", "forever")]
-    [InlineData("--once-per", "1d", "--shared")]
-    public async Task Invalid_period_or_option_combination_is_rejected(params string[] options) =>
-        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, ["run", _name, .. options, "--", "true"])).ExitCode);
+    [InlineData("exit 3", 3, true)]
+    [InlineData("kill -9 $$", 137, false)]
+    [InlineData("kill -INT 0", 130, false)] // To the process group, like Ctrl-C.
+    public async Task Count_failures_counts_only_commands_that_were_not_interrupted(string command, int exitCode, bool isDone) =>
+        Assert.Equal((exitCode, isDone), ((await RunAsync("1d", command, "--count-failures")).ExitCode, await IsDoneAsync()));
+
+    [Theory]
+    [InlineData("1s")]
+    [InlineData("1d", "--wait", "0")]
+    public async Task Standby_fails_and_names_the_holder_after_one_period_or_its_wait(string period, params string[] options)
+    {
+        await using LockHandle hung = await _client.Locks.AcquireAsync(_name);
+
+        (int exitCode, string errors) = await RunAsync(period, "true", options);
+
+        Assert.EndsWith($": held by {Environment.MachineName}:{Environment.ProcessId}.", errors, StringComparison.Ordinal);
+        Assert.Equal((75, 0), (exitCode, Runs.Length));
+    }
+
+    [Theory]
+    [InlineData("5h")]
+    [InlineData("1d", "--shared")]
+    public async Task Invalid_period_or_option_combination_is_rejected(string period, params string[] options) =>
+        Assert.Equal(125, (await RunAsync(period, "true", options)).ExitCode);
+
+    private async Task<bool> IsDoneAsync() => await _client.Counters.GetAsync($"{_name}:{Runs[0]}") is not null;
+
+    private async Task<(int ExitCode, string Errors)> RunAsync(string period, string command, params string[] options)
+    {
+        await using Lockctl lockctl = Start(period, command, options);
+        return (await lockctl.EndAsync(), (await lockctl.Errors).TrimEnd());
+    }
+
+    private async Task<Lockctl> StartRunnerAsync(string command, params string[] options)
+    {
+        Lockctl runner = Start("1d", command, options);
+        await Eventually.TrueAsync("the command runs", () => Runs.Length == 1);
+        return runner;
+    }
 
     private Lockctl Start(string period, string command, params string[] options) =>
-        Lockctl.Start(service.Address, Arguments(period, command, options));
+        Lockctl.Start(service.Address, [$"TZ={_zones.Today}"], Arguments(period, command, options));
 
-    private string[] Arguments(string period, string command, params string[] options) =>
-        ["run", _name, "--once-per", period, .. options, "--", "sh", "-c", $"echo run >> \"$0\"; {command}", Runs];
+    private string[] Arguments(string period, string command, params string[] options)
+    {
+        string script = $"trap 'exit 0' TERM INT; echo $LOCKSERVICE_PERIOD >> \"$0\"; {command}";
+        return ["run", _name, "--once-per", period, .. options, "--", "sh", "-c", script, Log];
+    }
 }

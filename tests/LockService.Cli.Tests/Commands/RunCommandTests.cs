@@ -139,7 +139,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
     public async Task Guardian_that_starts_slowly_follows_the_latest_deadline()
     {
         // The guardian reads its deadlines from descriptor 3. One write delivers a deadline that has passed, and a renewed one.
-        ProcessStartInfo start = ChildProcess.StartInfo("sh", "-c", "exec \"$0\" guard-job sh -c 'exit 7' 3<&0", Lockctl.Path);
+        ProcessStartInfo start = ChildProcess.StartInfo("sh", "-c", "exec \"$0\" guard-job false sh -c 'exit 7' 3<&0", Lockctl.Path);
         start.RedirectStandardInput = true;
         using Process guardian = Process.Start(start)!;
         guardian.StandardInput.BaseStream.Write(MemoryMarshal.AsBytes<long>([1, 1, long.MaxValue, long.MaxValue]));

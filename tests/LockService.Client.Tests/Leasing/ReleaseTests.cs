@@ -1,6 +1,4 @@
-using System.Net;
 using LockService.Client.Leasing;
-using LockService.Contracts;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -12,49 +10,17 @@ namespace LockService.Client.Tests.Leasing;
 public sealed class ReleaseTests
 {
     [Fact]
-    public async Task Reopening_a_revoked_lock_signals_the_loss()
-    {
-        using FakeService service = RespondWith(Grant(), FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost));
-        await using LockServiceClient client = service.NewClient();
-        await using LockHandle held = await client.Locks.AcquireAsync("a");
-
-        await Assert.ThrowsAsync<LeaseLostException>(() => held.ReopenAsync());
-
-        Assert.True(held.Lost.IsCancellationRequested);
-    }
-
-    [Fact]
-    public async Task Lock_that_could_not_be_reopened_is_not_released_normally()
-    {
-        HttpResponseMessage outage = FakeService.Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.StoreUnavailable, 3_600_000);
-        using FakeService service = RespondWith(Grant(), outage, new HttpResponseMessage());
-        await using LockServiceClient client = service.NewClient();
-        LockHandle held = await client.Locks.AcquireAsync("a");
-        await Assert.ThrowsAsync<LockServiceException>(() => held.ReopenAsync());
-
-        await held.DisposeAsync();
-
-        Assert.DoesNotContain(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");
-    }
-
-    [Theory]
-    [InlineData(0, true)]
-    [InlineData(1, false)]
-    public async Task Lost_lock_is_released_unless_it_has_a_minimum_hold(int minHoldHours, bool isReleased)
+    public async Task Lost_lock_is_released()
     {
         using FakeService service = RespondWith(Grant(), new HttpResponseMessage());
-        await using (LockServiceClient client = service.NewClient())
+        await using LockServiceClient client = service.NewClient();
+        await using (LockHandle held = await client.Locks.AcquireAsync("a"))
         {
-            await using LockHandle held = await client.Locks.AcquireAsync(
-                "a",
-                new LockOptions { MinHold = TimeSpan.FromHours(minHoldHours) }
-            );
-
             // As after failed renewals, the service would still accept a release.
             held.Lease.Lose();
         }
 
-        Assert.Equal(isReleased, service.Addresses.Any(address => address.AbsolutePath == "/v1/leases/release"));
+        Assert.Contains(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");
     }
 
     [Fact]

@@ -98,9 +98,6 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "release":
             await held[name].DisposeAsync();
             return [];
-        case "reopen":
-            await ((LockHandle)held[name]).ReopenAsync(stop);
-            return [];
         case "transact":
             var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };
             return new() { ["succeeded"] = (await client.Transactions.RunAsync(transaction, stop)).Succeeded };
@@ -190,7 +187,7 @@ static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransie
     string error =
         code == ErrorCodes.Unauthenticated ? "Unauthorized"
         : isTransient && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
-        : "LockHeld AlreadyRan NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
+        : "LockHeld NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
             .Split(' ')
             .Contains(pascal)
             ? pascal

@@ -6,9 +6,9 @@ using Xunit;
 
 namespace LockService.Cli.Tests.Commands;
 
-/// <summary>An API key that is replaced while a job runs.</summary>
+/// <summary>Jobs at a service that requires API keys.</summary>
 [Trait("Category", "Integration")]
-public sealed class KeyRotationTests : IDisposable
+public sealed class ApiKeyTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-keys-");
 
@@ -18,12 +18,7 @@ public sealed class KeyRotationTests : IDisposable
     public async Task Lockctl_keeps_its_lease_when_its_key_is_replaced_and_the_old_one_is_revoked()
     {
         string[] keys = [NewKey('a'), NewKey('b')];
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            "",
-            "--LockService:Store=memory",
-            $"--LockService:KeyFile={Write("keys", Principal(keys))}"
-        );
+        await using ServiceProcess service = await StartServiceAsync(keys);
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Key = keys[1] });
         await using var revoked = new LockServiceClient(new LockServiceOptions { Url = service.Address, Key = keys[0] });
         await using Lockctl job = Lockctl.Start(
@@ -44,6 +39,28 @@ public sealed class KeyRotationTests : IDisposable
         Assert.False((await client.Locks.GetAsync("job")).Held);
     }
 
+    [Fact]
+    public async Task Periodic_job_does_not_start_if_its_key_cannot_increment_the_counter()
+    {
+        await using ServiceProcess service = await StartServiceAsync([NewKey('a')]);
+        await using var job = Lockctl.Start(
+            service.Address,
+            [$"LOCKSERVICE_KEY={NewKey('a')}"],
+            ["run", "job", "--once-per", "1d", "--", "echo", "ran"]
+        );
+
+        Assert.Equal((125, ""), (await job.EndAsync(), await job.Output));
+        Assert.Contains("use counters/job:", await job.Errors, StringComparison.Ordinal);
+    }
+
+    private Task<ServiceProcess> StartServiceAsync(string[] keys) =>
+        ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "",
+            "--LockService:Store=memory",
+            $"--LockService:KeyFile={Write("keys", Principal(keys))}"
+        );
+
     private static string NewKey(char letter) => $"{new string(letter, 16)}.{new string(letter, 42)}A";
 
     private static string Principal(string[] keys)
@@ -51,7 +68,7 @@ public sealed class KeyRotationTests : IDisposable
         IEnumerable<string> entries = keys.Select(key =>
             $$"""{"id":"{{key[..16]}}","sha256":"{{Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key[17..])))}}"}"""
         );
-        return $$"""{"principals":[{"name":"job","keys":[{{string.Join(',', entries)}}],"permissions":["use *"]}]}""";
+        return $$"""{"principals":[{"name":"job","keys":[{{string.Join(',', entries)}}],"permissions":["use locks/*","read counters/*"]}]}""";
     }
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);
