@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
+using LockService.Client.Workers;
 using LockService.Contracts;
 
 namespace LockService.Client;
@@ -117,7 +118,9 @@ public abstract class LeaseHandle : IAsyncDisposable
         T result;
         try
         {
-            result = await work(stop.Token).ConfigureAwait(false);
+            Task<T> running = work(stop.Token);
+            await Callbacks.AwaitAsync(running).ConfigureAwait(false);
+            result = await running.ConfigureAwait(false);
         }
         catch (Exception e) when (WasLost && e is not LeaseLostException)
         {

@@ -24,6 +24,12 @@ public sealed class LeasedWorkTests(ServiceFixture service) : IClassFixture<Serv
         Assert.False((await _client.Locks.GetAsync(_name)).Held);
     }
 
+    [Fact]
+    public Task WithLock_reports_the_failure_of_a_wrapped_task() =>
+        Assert.ThrowsAsync<FormatException>(() =>
+            _client.Locks.WithLockAsync(_name, (_, _) => Task.FromResult(Task.FromException(new FormatException())))
+        );
+
     [Theory]
     [InlineData(ConfigureAwaitOptions.None)]
     [InlineData(ConfigureAwaitOptions.SuppressThrowing)]
