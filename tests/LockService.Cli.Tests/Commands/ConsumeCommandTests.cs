@@ -41,6 +41,28 @@ public sealed class ConsumeCommandTests(ServiceFixture service)
         Assert.Equal(["\"a\" 1", "\"b\" 1", "\"b\" 2"], (await worker.Output).TrimEnd().Split('\n').Order());
     }
 
+    [Fact]
+    public async Task Command_that_exits_with_0_after_a_signal_to_its_process_group_does_not_acknowledge()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAsync("signalled", 1);
+
+        await using var worker = Lockctl.Start(
+            service.Address,
+            "queue",
+            "consume",
+            "signalled",
+            "--retry-delay",
+            "1h",
+            "--",
+            "sh",
+            "-c",
+            "trap 'exit 0' TERM; kill 0"
+        );
+
+        await Eventually.TrueAsync("the message is returned", async () => await client.Queues.GetAsync("signalled") is { Delayed: 1 });
+    }
+
     [Theory]
     [InlineData("exit 0")]
     [InlineData(":")]
