@@ -1,4 +1,5 @@
 using LockService.Api.Access;
+using LockService.Api.Commands;
 using LockService.Api.Counters;
 using LockService.Api.Elections;
 using LockService.Api.Guards;
@@ -18,14 +19,9 @@ using LockService.Api.WebConsole;
 
 try
 {
-    if (
-        BackupCommand.TryRun(args)
-        || NewKeyCommand.TryRun(args)
-        || await HealthCommand.TryRunAsync(args)
-        || await CheckCommand.TryRunAsync(args)
-    )
+    if (!CommandLine.StartsService(args))
     {
-        return 0;
+        return await CommandLine.RunAsync(args);
     }
 
     WebApplication app = Build(ServiceDefaults.CreateBuilder(args), args);
@@ -54,7 +50,7 @@ internal sealed partial class Program
         builder.AddHealthProbes();
         builder.AddTelemetry();
         builder.AddContractJson();
-        builder.AddContractDocument();
+        builder.Services.AddSingleton<ContractDocument>();
 
         WebApplication app = builder.Build();
         app.Services.ValidateSettings();

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using LockService.Recipes.Auditing;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
@@ -34,7 +35,9 @@ internal static class RecipeRegistration
     }
 
     /// <summary>Registers a component that the host can inject too.</summary>
-    internal static void AddRecipe<T>(this IServiceCollection services)
+    internal static void AddRecipe<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services
+    )
         where T : class => services.AddSingleton<T>().AddSingleton(new RecipeType(typeof(T)));
 
     /// <summary>Builds the container of one instance. <see cref="Lifecycle"/> decides the order in which components start.</summary>

@@ -129,10 +129,13 @@ public sealed record CoordinationOptions
     internal int SequenceZnodeVersions { get; init; } = Commit.SequenceZnode.MaxVersion;
 
     /// <summary>
-    /// The most entries in a page of a long list, from 2 to the default. Tests lower it, in another process through a startup hook.
+    /// The most entries in a page of a long list, from 2 to the default. Tests lower it, in another process through its environment.
     /// Instances may differ in it.
     /// </summary>
-    internal int PageEntries { get; init; } = AppContext.GetData("LockService.PageEntries") as int? ?? Pages.PageIndex.MaxEntries;
+    internal int PageEntries { get; init; } =
+        int.TryParse(Environment.GetEnvironmentVariable("TEST_LOCKSERVICE_PAGE_ENTRIES"), out int entries)
+            ? entries
+            : Pages.PageIndex.MaxEntries;
 
     /// <summary>True for the private instance that ends the leases of a restored store, before any other instance serves it.</summary>
     internal bool IgnoresRestore { get; init; }

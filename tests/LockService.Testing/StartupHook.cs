@@ -8,22 +8,7 @@ using System.Diagnostics.CodeAnalysis;
 [SuppressMessage("Design", "CA1050", Justification = "The runtime looks for this name in the global namespace.")]
 internal static class StartupHook
 {
-    public static void Initialize()
-    {
-        // The size of a page is not a setting of the service, so a test that needs small pages passes it this way.
-        if (int.TryParse(Environment.GetEnvironmentVariable("TEST_PAGE_ENTRIES"), out int entries))
-        {
-            AppContext.SetData("LockService.PageEntries", entries);
-        }
-
-        // Nor is a TCP port for the embedded store.
-        if (int.TryParse(Environment.GetEnvironmentVariable("TEST_STORE_PORT"), out int port))
-        {
-            AppContext.SetData("LockService.StorePort", port);
-        }
-
-        new Thread(KillAtEndOfInput) { IsBackground = true, Name = "Test watchdog" }.Start();
-    }
+    public static void Initialize() => new Thread(KillAtEndOfInput) { IsBackground = true, Name = "Test watchdog" }.Start();
 
     private static void KillAtEndOfInput()
     {

@@ -45,7 +45,7 @@ internal sealed class EnduranceSection(ServiceProcess service)
             await using ServiceProcess service = await ServiceProcess.StartAsync(
                 ServiceProcess.BuiltAssembly,
                 "",
-                [$"TEST_STORE_PORT={port}"],
+                [$"TEST_LOCKSERVICE_STORE_PORT={port}"],
                 [$"--LockService:DataDirectory={data.FullName}"]
             );
             await service.ReadyAsync();

@@ -13,16 +13,6 @@ namespace LockService.Api.Access;
 /// </remarks>
 internal sealed record PrincipalFile
 {
-    private static readonly JsonSerializerOptions s_json = new(JsonSerializerDefaults.Web)
-    {
-        AllowDuplicateProperties = false,
-        AllowTrailingCommas = true,
-        ReadCommentHandling = JsonCommentHandling.Skip,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    };
-
     public required IReadOnlyList<Principal> Principals { get; init; }
 
     /// <exception cref="FormatException">The file is invalid. The message explains why and contains no secret.</exception>
@@ -31,7 +21,7 @@ internal sealed record PrincipalFile
         PrincipalFile file;
         try
         {
-            file = JsonSerializer.Deserialize<PrincipalFile>(json, s_json)
+            file = JsonSerializer.Deserialize(json, PrincipalJson.Default.PrincipalFile)
                 ?? throw new FormatException("it must be a JSON object, but is null.");
         }
         catch (JsonException e)
@@ -42,9 +32,6 @@ internal sealed record PrincipalFile
         file.Check();
         return file;
     }
-
-    /// <summary>Serializes one entry as a single line.</summary>
-    internal static string Write<T>(T entry) => JsonSerializer.Serialize(entry, s_json);
 
     private void Check()
     {
@@ -102,6 +89,7 @@ internal sealed record PrincipalFile
 }
 
 /// <summary>An identity with its credentials and permissions.</summary>
+/// <remarks>The optional lists have setters, because the generated deserializer would set an omitted init-only property to null.</remarks>
 internal sealed record Principal
 {
     /// <summary>Two keys allow rotation without downtime.</summary>
@@ -109,10 +97,10 @@ internal sealed record Principal
 
     public required string Name { get; init; }
 
-    public IReadOnlyList<PrincipalKey> Keys { get; init; } = [];
+    public IReadOnlyList<PrincipalKey> Keys { get; set; } = [];
 
     /// <summary>The subjects or subject alternative names of the principal's client certificates.</summary>
-    public IReadOnlyList<string> Certificates { get; init; } = [];
+    public IReadOnlyList<string> Certificates { get; set; } = [];
 
     public required IReadOnlyList<string> Permissions { get; init; }
 }
@@ -131,3 +119,15 @@ internal sealed record PrincipalKey
     [JsonIgnore]
     internal byte[]? Hash => Sha256.Length == 64 && Sha256.All(char.IsAsciiHexDigit) ? Convert.FromHexString(Sha256) : null;
 }
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    AllowDuplicateProperties = false,
+    AllowTrailingCommas = true,
+    ReadCommentHandling = JsonCommentHandling.Skip,
+    RespectNullableAnnotations = true,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
+)]
+[JsonSerializable(typeof(PrincipalFile))]
+internal sealed partial class PrincipalJson : JsonSerializerContext;

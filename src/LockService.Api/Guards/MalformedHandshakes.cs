@@ -22,8 +22,9 @@ internal sealed partial class MalformedHandshakes(ILogger<MalformedHandshakes> l
     }
 
     /// <summary>Only the stack trace separates the parser's exceptions from bugs in our code, which the parser calls for its input.</summary>
+    /// <remarks>Only the method's name is matched, because the native executable prints an async frame as <c>Type.&lt;Method&gt;d__1</c>.</remarks>
     private static bool IsFromTlsParser(Exception e) =>
-        e.StackTrace?.Split("SslStream.ReceiveHandshakeFrameAsync", 2) is [string callees, _]
+        e.StackTrace?.Split("ReceiveHandshakeFrameAsync", 2) is [string callees, _]
         && !callees.Contains($"{nameof(LockService)}.", StringComparison.Ordinal);
 
     private static partial class Log

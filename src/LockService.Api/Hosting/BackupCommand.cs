@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text.Json.Nodes;
 using LockService.EmbeddedStore;
 using LockService.Store.Sessions;
@@ -7,41 +8,66 @@ namespace LockService.Api.Hosting;
 /// <summary>The <c>backup</c> and <c>restore</c> commands. <c>lockctl</c> delegates its commands of the same names to them.</summary>
 internal static class BackupCommand
 {
-    private const string Backup = "backup";
-    private const string Restore = "restore";
-    private const string ToZooKeeper = "--to-zookeeper";
-    private const string Salvage = "--salvage";
-    private const string Migration = "--migration";
-    private const string Json = "--json";
-
-    /// <summary>Runs the command if the first argument names it.</summary>
-    /// <returns>False if the arguments are not for this command.</returns>
-    /// <exception cref="StartupException">The command's arguments are invalid.</exception>
-    internal static bool TryRun(string[] args)
+    internal static Command CreateBackup()
     {
-        if (args is not [Backup or Restore, ..])
+        var file = new Argument<string>("file") { Description = "The new backup file." };
+        var from = new Option<string[]>("--from")
         {
-            return false;
-        }
-
-        bool isMigration = args[0] == Restore && args.Contains(Migration);
-        byte[]? RewriteRoot(byte[] data) => StoreLayout.AfterRestore(data, keepsLeases: isMigration);
-        BackupSummary moved = Array.FindAll(args, argument => argument != Json && !(isMigration && argument == Migration)) switch
-        {
-            [Backup, var file, "--from", var data] => StoreBackup.Write([data], file),
-            [Backup, var file, "--from", var data, Salvage] => StoreBackup.Write([data], file, salvage: true),
-            [Backup, var file, "--from", var data, "--from", var logs] => StoreBackup.Write([data, logs], file),
-            [Restore, var file, "--to", var directory] => StoreBackup.RestoreEmbedded(file, directory, RewriteRoot),
-            [Restore, var file, ToZooKeeper, var directory] => StoreBackup.RestoreEnsemble(file, directory, RewriteRoot),
-            _ => throw new StartupException([
-                "backup NEW-FILE --from DATA-DIRECTORY [--salvage]",
-                "backup NEW-FILE --from ZOOKEEPER-DATADIR [--from ZOOKEEPER-DATALOGDIR]",
-                "restore FILE --to NEW-DATA-DIRECTORY [--migration]",
-                "restore FILE --to-zookeeper NEW-DIRECTORY [--migration]",
-            ]),
+            Description = "The service's data directory, or ZooKeeper's dataDir. Repeat the option for a separate dataLogDir.",
+            HelpName = "dir",
+            Arity = new ArgumentArity(1, 2),
+            Required = true,
         };
+        var salvage = new Option<bool>("--salvage") { Description = "Back up an embedded store even if it has lost its latest changes." };
+        Option<bool> json = JsonOption();
+        var command = new Command("backup", "Write the whole store to one file. The service can keep running.")
+        {
+            file,
+            from,
+            salvage,
+            json,
+        };
+        command.SetAction(parsed =>
+            Print(
+                StoreBackup.Write(parsed.GetRequiredValue(from), parsed.GetRequiredValue(file), parsed.GetValue(salvage)),
+                parsed.GetValue(json)
+            )
+        );
+        return command;
+    }
+
+    internal static Command CreateRestore()
+    {
+        var file = new Argument<string>("file") { Description = "The backup file." };
+        var to = new Option<string>("--to") { Description = "A new data directory for the embedded store.", HelpName = "dir" };
+        var toZooKeeper = new Option<string>("--to-zookeeper") { Description = "A new dataDir, to copy to each server.", HelpName = "dir" };
+        var migration = new Option<bool>("--migration") { Description = "Keep the leases. Only safe if no instance ran since the backup." };
+        Option<bool> json = JsonOption();
+        var command = new Command("restore", "Create a new store from a backup.") { file, to, toZooKeeper, migration, json };
+        command.SetAction(parsed =>
+        {
+            bool isMigration = parsed.GetValue(migration);
+            byte[]? RewriteRoot(byte[] data) => StoreLayout.AfterRestore(data, keepsLeases: isMigration);
+            BackupSummary moved = (parsed.GetValue(to), parsed.GetValue(toZooKeeper)) switch
+            {
+                ({ } directory, null) => StoreBackup.RestoreEmbedded(parsed.GetRequiredValue(file), directory, RewriteRoot),
+                (null, { } directory) => StoreBackup.RestoreEnsemble(parsed.GetRequiredValue(file), directory, RewriteRoot),
+                _ => throw new StartupException(["restore needs either --to or --to-zookeeper."]),
+            };
+            Print(moved, parsed.GetValue(json));
+            foreach (string warning in Warnings(moved, isEnsemble: parsed.GetValue(to) is null, isMigration))
+            {
+                Console.Error.WriteLine(warning);
+            }
+        });
+        return command;
+    }
+
+    private static Option<bool> JsonOption() => new("--json") { Description = "Print the result as JSON." };
+
+    private static void Print(BackupSummary moved, bool asJson) =>
         Console.WriteLine(
-            args.Contains(Json)
+            asJson
                 ? new JsonObject
                 {
                     ["path"] = moved.Path,
@@ -52,13 +78,6 @@ internal static class BackupCommand
                 : $"Wrote {moved.Nodes} znodes ({Math.Max(1, moved.Bytes >> 20)} MiB in memory) to {moved.Path}. The last change was "
                     + $"made at {moved.ChangedAt:yyyy-MM-dd HH:mm:ss} UTC."
         );
-        foreach (string warning in args[0] == Restore ? Warnings(moved, args.Contains(ToZooKeeper), isMigration) : [])
-        {
-            Console.Error.WriteLine(warning);
-        }
-
-        return true;
-    }
 
     private static IEnumerable<string> Warnings(BackupSummary moved, bool isEnsemble, bool isMigration)
     {

@@ -20,19 +20,15 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
     /// <summary>How long before its expiry a certificate is reported.</summary>
     internal static readonly TimeSpan RenewalTime = TimeSpan.FromDays(14);
 
-    /// <summary>Runs the command if the first argument names it.</summary>
-    /// <returns>False if the arguments are not for this command.</returns>
     /// <exception cref="StartupException">The check found an error that prevents the service from starting or serving requests.</exception>
-    internal static async Task<bool> TryRunAsync(string[] args)
+    internal static async Task CheckAsync(string[] settings)
     {
-        if (args is not ["check", .. var settings])
-        {
-            return false;
-        }
-
         var report = new CheckReport(Console.Out, TimeProvider.System);
         await new CheckCommand(report, TimeProvider.System).RunAsync(settings);
-        return report.Errors == 0 ? true : throw new StartupException(["The service cannot run until the errors above are fixed."]);
+        if (report.Errors > 0)
+        {
+            throw new StartupException(["The service cannot run until the errors above are fixed."]);
+        }
     }
 
     private async Task RunAsync(string[] settings)

@@ -12,16 +12,9 @@ internal static class HealthCommand
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Runs the command if the first argument names it.</summary>
-    /// <returns>False if the arguments are not for this command.</returns>
     /// <exception cref="StartupException">The instance is not ready.</exception>
-    internal static async Task<bool> TryRunAsync(string[] args)
+    internal static async Task RunAsync(string[] settings)
     {
-        if (args is not ["health", .. var settings])
-        {
-            return false;
-        }
-
         // Prefer plain HTTP, because a TLS handshake would dominate the cost of the check.
         BindingAddress address = ListenAddresses
             .Read(ServiceDefaults.CreateBuilder(settings).Configuration)
@@ -32,11 +25,12 @@ internal static class HealthCommand
         try
         {
             using HttpResponseMessage answer = await http.GetAsync(new Uri($"{address.Scheme}://localhost/readyz"));
-            return answer.StatusCode == HttpStatusCode.OK
-                ? true
-                : throw new StartupException([
+            if (answer.StatusCode != HttpStatusCode.OK)
+            {
+                throw new StartupException([
                     $"{address}/readyz returned {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}",
                 ]);
+            }
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {

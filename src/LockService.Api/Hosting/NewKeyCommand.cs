@@ -1,3 +1,5 @@
+using System.CommandLine;
+using System.Text.Json;
 using LockService.Api.Access;
 
 namespace LockService.Api.Hosting;
@@ -7,34 +9,39 @@ namespace LockService.Api.Hosting;
 /// </summary>
 internal static class NewKeyCommand
 {
-    private const string Command = "new-key";
-
-    /// <summary>Runs the command if the first argument names it.</summary>
-    /// <returns>False if the arguments are not for this command.</returns>
-    /// <exception cref="StartupException">The command's arguments are invalid.</exception>
-    internal static bool TryRun(string[] args)
+    internal static Command Create()
     {
-        if (args is not [Command, ..])
+        var name = new Argument<string?>("principal")
         {
-            return false;
+            Description = "The name of a new principal. Omit it to add a key to an existing principal.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("new-key", "Print a new API key, and its entry for the key file.") { name };
+        command.SetAction(parsed => Run(parsed.GetValue(name)));
+        return command;
+    }
+
+    private static void Run(string? name)
+    {
+        if (name is not null && (!CallerIdentity.IsName(name) || name[0] == '-'))
+        {
+            throw new StartupException([$"'{name}' is not a principal's name. Use 1 to 200 printable characters, and no leading '-'."]);
         }
 
         (string key, PrincipalKey entry) = ApiKey.New();
-        string line = args switch
-        {
-            [_] => PrincipalFile.Write(entry),
-            [_, var name] when CallerIdentity.IsName(name) && name[0] != '-' => PrincipalFile.Write(
-                new Principal
-                {
-                    Name = name,
-                    Keys = [entry],
-                    Permissions = [],
-                }
-            ),
-            _ => throw new StartupException(["LockService.Api.dll new-key [NAME-OF-A-NEW-PRINCIPAL]"]),
-        };
         Console.WriteLine(key);
-        Console.WriteLine(line);
-        return true;
+        Console.WriteLine(
+            name is null
+                ? JsonSerializer.Serialize(entry, PrincipalJson.Default.PrincipalKey)
+                : JsonSerializer.Serialize(
+                    new Principal
+                    {
+                        Name = name,
+                        Keys = [entry],
+                        Permissions = [],
+                    },
+                    PrincipalJson.Default.Principal
+                )
+        );
     }
 }

@@ -114,7 +114,7 @@ internal static class ServiceDefaults
             console.UseUtcTimestamp = true;
             console.TimestampFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
         });
-        builder.Logging.AddConsoleFormatter<LogLines, ConsoleFormatterOptions>();
+        builder.Services.AddSingleton<ConsoleFormatter, LogLines>();
         builder
             .Services.AddOptions<ConsoleLoggerOptions>()
             .Configure<IConfiguration>(

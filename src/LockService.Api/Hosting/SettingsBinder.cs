@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using LockService.Api.Settings;
@@ -7,27 +8,39 @@ using Microsoft.Extensions.Configuration.EnvironmentVariables;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Wraps the configuration binder and data annotations so that all errors are reported at once. On their own, the binder throws at the
+/// Binds and validates the options classes so that all errors are reported at once. The framework's configuration binder throws at the
 /// first value it cannot convert, and <see cref="Validator"/> skips <see cref="IValidatableObject"/> once an attribute has failed.
 /// </summary>
 internal static class SettingsBinder
 {
+    /// <summary>What the trimmer must keep of an options class.</summary>
+    internal const DynamicallyAccessedMemberTypes Members =
+        DynamicallyAccessedMemberTypes.PublicProperties | DynamicallyAccessedMemberTypes.PublicParameterlessConstructor;
+
     /// <summary>
     /// Binds the valid values and leaves the others for <see cref="FindErrors"/>. An empty value means "not set", which lets an
     /// environment variable cancel a setting from an image or a file.
     /// </summary>
-    internal static T Bind<T>(IConfiguration configuration, T options)
+    internal static T Bind<[DynamicallyAccessedMembers(Members)] T>(IConfiguration configuration, T options)
         where T : class
     {
-        IEnumerable<KeyValuePair<string, string?>> valid = Values<T>(configuration)
-            .Where(setting => FindError(setting.Property, setting.Value) is null)
-            .Select(setting => KeyValuePair.Create(setting.Property.Name, (string?)setting.Value));
-        new ConfigurationBuilder().AddInMemoryCollection(valid).Build().Bind(options);
+        foreach ((PropertyInfo property, string value) in Values<T>(configuration))
+        {
+            if (FindError(property, value) is null)
+            {
+                property.SetValue(options, Parse(TypeOf(property), value));
+            }
+        }
+
         return options;
     }
 
     /// <returns>One message per error, starting with the name of the setting.</returns>
-    internal static IEnumerable<string> FindErrors<T>(IConfiguration configuration, T options, IServiceProvider? services = null)
+    internal static IEnumerable<string> FindErrors<[DynamicallyAccessedMembers(Members)] T>(
+        IConfiguration configuration,
+        T options,
+        IServiceProvider? services = null
+    )
         where T : class
     {
         foreach ((PropertyInfo property, string value) in Values<T>(configuration))
@@ -38,7 +51,8 @@ internal static class SettingsBinder
             }
         }
 
-        foreach (ValidationResult error in (options as IValidatableObject)?.Validate(new ValidationContext(options, services, null)) ?? [])
+        var context = new ValidationContext(options, Setting.Section, services, items: null);
+        foreach (ValidationResult error in (options as IValidatableObject)?.Validate(context) ?? [])
         {
             yield return $"{Spelling(configuration, $"{Setting.Section}:{error.MemberNames.Single()}")}: {error.ErrorMessage}";
         }
@@ -52,15 +66,22 @@ internal static class SettingsBinder
         (configuration as IConfigurationRoot)?.Providers.LastOrDefault(provider => provider.TryGet(key, out _))
         is EnvironmentVariablesConfigurationProvider;
 
-    private static IEnumerable<(PropertyInfo Property, string Value)> Values<T>(IConfiguration configuration) =>
+    private static IEnumerable<(PropertyInfo Property, string Value)> Values<[DynamicallyAccessedMembers(Members)] T>(
+        IConfiguration configuration
+    ) =>
         from property in typeof(T).GetProperties()
         let value = configuration[$"{Setting.Section}:{property.Name}"]
         where !string.IsNullOrEmpty(value)
         select (property, value);
 
+    private static Type TypeOf(PropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+
+    private static object Parse(Type type, string value) =>
+        type.IsEnum ? Enum.Parse(type, value, ignoreCase: true) : Convert.ChangeType(value, type, CultureInfo.InvariantCulture);
+
     private static string? FindError(PropertyInfo property, string value)
     {
-        Type type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        Type type = TypeOf(property);
         if (property.GetCustomAttribute<RangeAttribute>() is { } range)
         {
             bool isValid = int.TryParse(value, CultureInfo.InvariantCulture, out int number) && range.IsValid(number);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using LockService.Api.Access;
 using LockService.Api.Guards;
@@ -53,7 +54,7 @@ internal static class SettingsSetup
     /// <exception cref="AggregateException">Several are invalid.</exception>
     internal static void ValidateSettings(this IServiceProvider services) => services.GetRequiredService<IStartupValidator>().Validate();
 
-    internal static T GetOptions<T>(this IServiceProvider services)
+    internal static T GetOptions<[DynamicallyAccessedMembers(SettingsBinder.Members)] T>(this IServiceProvider services)
         where T : class => services.GetRequiredService<IOptions<T>>().Value;
 
     /// <summary>Combines the settings that the recipes need.</summary>
@@ -65,7 +66,7 @@ internal static class SettingsSetup
         return options with { MaxWaiters = services.GetOptions<ServerOptions>().MaxWaiters };
     }
 
-    private static void AddBoundOptions<T>(this IServiceCollection services)
+    private static void AddBoundOptions<[DynamicallyAccessedMembers(SettingsBinder.Members)] T>(this IServiceCollection services)
         where T : class, new()
     {
         services
@@ -75,7 +76,10 @@ internal static class SettingsSetup
         services.AddSingleton<IValidateOptions<T>, SettingsValidator<T>>();
     }
 
-    private sealed class SettingsValidator<T>(IConfiguration configuration, IServiceProvider services) : IValidateOptions<T>
+    private sealed class SettingsValidator<[DynamicallyAccessedMembers(SettingsBinder.Members)] T>(
+        IConfiguration configuration,
+        IServiceProvider services
+    ) : IValidateOptions<T>
         where T : class
     {
         public ValidateOptionsResult Validate(string? name, T options) =>

@@ -31,6 +31,9 @@ internal sealed class StartupException(IReadOnlyList<string> errors) : Exception
                 "https needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath, as described in docs/operations/security.md.",
             ]),
             InvalidOperationException e => new([e.Message]),
+            _ when exception.GetBaseException() is DllNotFoundException => new([
+                $"The embedded store needs SQLite's library, e_sqlite3, in {AppContext.BaseDirectory}. Copy it there from the release.",
+            ]),
             _ => null,
         };
 

@@ -91,7 +91,7 @@ internal sealed partial class StoreOptions : IValidatableObject
             Directory =
                 Store == StoreKind.Memory ? null : Path.GetFullPath(DataDirectory ?? DefaultDataDirectory(AppContext.BaseDirectory)),
             // Only tests set this, so that several instances can share the store of one.
-            Port = AppContext.GetData("LockService.StorePort") as int?,
+            Port = int.TryParse(Environment.GetEnvironmentVariable("TEST_LOCKSERVICE_STORE_PORT"), out int port) ? port : null,
             MaxBytes = (long)EmbeddedMaxMegabytes << 20,
         };
     }

@@ -1,36 +1,41 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using LockService.Api.Settings;
+using LockService.Contracts;
 using Microsoft.Extensions.Options;
-using Microsoft.OpenApi;
-using Swashbuckle.AspNetCore.Swagger;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
 
 namespace LockService.Api.OpenApi;
 
 /// <summary>
-/// The OpenAPI 3.1 document. Generating it from the routes takes seconds, so the YAML form, which Swagger UI loads, is the repository's
-/// <c>openapi.yaml</c>. A test keeps that file equal to <see cref="GenerateYaml"/>.
+/// The OpenAPI 3.1 document that the service returns: the repository's <c>openapi.yaml</c>, with the instance's path prefix. A test keeps
+/// that file equal to the output of <see cref="ContractDocumentSetup.AddContractGenerator"/>.
 /// </summary>
-internal sealed class ContractDocument(ISwaggerProvider swagger, IOptions<ServerOptions> server)
+internal sealed class ContractDocument
 {
     internal const string Name = "v1";
+
+    private static readonly JsonSerializerOptions s_indented = new(ContractJson.Options) { WriteIndented = true, NewLine = "\n" };
+
+    private readonly Lazy<string> _json;
+
+    public ContractDocument(IOptions<ServerOptions> server)
+    {
+        string url = server.Value.Prefix.HasValue ? server.Value.Prefix.Value : "/";
+        Yaml = ReadResource("openapi.yaml")
+            .ReplaceLineEndings("\n")
+            .Replace("\n  - url: /\n", $"\n  - url: {url}\n", StringComparison.Ordinal);
+        _json = new(() => Parse(Yaml).ToJsonString(s_indented) + "\n");
+    }
 
     /// <summary>The version of the service and of its API.</summary>
     internal static string Version { get; } = typeof(ContractDocument).Assembly.GetName().Version!.ToString(3);
 
-    private readonly Lazy<string> _yaml = new(() =>
-        ReadResource("openapi.yaml")
-            .ReplaceLineEndings("\n")
-            .Replace("\n  - url: /\n", $"\n  - url: {ServerUrlOf(server.Value)}\n", StringComparison.Ordinal)
-    );
-
-    private readonly Lazy<string> _json = new(() => Write(swagger.GetSwagger(Name), text => new OpenApiJsonWriter(text)));
-
-    internal string Yaml => _yaml.Value;
+    internal string Yaml { get; }
 
     internal string Json => _json.Value;
-
-    internal string GenerateYaml() => Write(swagger.GetSwagger(Name), text => new ContractYamlWriter(text));
-
-    internal static string ServerUrlOf(ServerOptions options) => options.Prefix.HasValue ? options.Prefix.Value : "/";
 
     internal static string ReadResource(string name)
     {
@@ -38,29 +43,23 @@ internal sealed class ContractDocument(ISwaggerProvider swagger, IOptions<Server
         return reader.ReadToEnd();
     }
 
-    private static string Write(OpenApiDocument document, Func<TextWriter, IOpenApiWriter> open)
+    /// <summary>Converts the generator's YAML to JSON.</summary>
+    internal static JsonNode Parse(string yaml)
     {
-        using var text = new StringWriter { NewLine = "\n" };
-        document.SerializeAsV31(open(text));
-        string written = text.ToString().ReplaceLineEndings("\n");
-        return written.EndsWith('\n') ? written : written + "\n";
+        var stream = new YamlStream();
+        stream.Load(new StringReader(yaml));
+        return ToJson(stream.Documents[0].RootNode)!;
     }
-}
 
-/// <summary>
-/// Quotes strings that start with "0x", such as session ids. YAML parsers would otherwise read them as hexadecimal numbers.
-/// </summary>
-internal sealed class ContractYamlWriter(TextWriter text) : OpenApiYamlWriter(text)
-{
-    public override void WriteValue(string value)
-    {
-        if (!value.StartsWith("0x", StringComparison.Ordinal))
+    private static JsonNode? ToJson(YamlNode node) =>
+        node switch
         {
-            base.WriteValue(value);
-            return;
-        }
-
-        WriteValueSeparator();
-        Writer.Write($"'{value}'");
-    }
+            YamlMappingNode map => new JsonObject(map.Select(entry => KeyValuePair.Create(entry.Key.ToString(), ToJson(entry.Value)))),
+            YamlSequenceNode list => new JsonArray([.. list.Select(ToJson)]),
+            YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "" } => null,
+            YamlScalarNode { Style: ScalarStyle.Plain, Value: "true" or "false" } flag => flag.Value == "true",
+            YamlScalarNode { Style: ScalarStyle.Plain, Value: { } text } when decimal.TryParse(text, CultureInfo.InvariantCulture, out _) =>
+                JsonNode.Parse(text),
+            _ => node.ToString(),
+        };
 }

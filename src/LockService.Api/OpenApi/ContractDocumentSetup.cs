@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
@@ -5,11 +6,9 @@ using System.Xml;
 using System.Xml.XPath;
 using LockService.Api.Access;
 using LockService.Api.Requests;
-using LockService.Api.Settings;
 using LockService.Contracts;
 using Microsoft.Extensions.Options;
 using Microsoft.OpenApi;
-using Swashbuckle.AspNetCore.SwaggerGen;
 using Swashbuckle.AspNetCore.SwaggerUI;
 
 namespace LockService.Api.OpenApi;
@@ -49,17 +48,17 @@ internal static partial class ContractDocumentSetup
         "v1/queues/{name}/ack",
     ];
 
-    internal static void AddContractDocument(this WebApplicationBuilder builder)
+    /// <summary>
+    /// Registers the generator of <c>openapi.yaml</c>. Only the test that writes that file calls this, so the native executable, in which the
+    /// generator could not run, does not contain it.
+    /// </summary>
+    [RequiresUnreferencedCode("Swashbuckle reads the request and response types by reflection.")]
+    internal static void AddContractGenerator(this IServiceCollection services)
     {
-        builder.Services.AddEndpointsApiExplorer();
-        builder.Services.AddSingleton<ContractDocument>();
-        builder
-            .Services.AddOptions<SwaggerGenOptions>()
-            .Configure<IOptions<ServerOptions>>(
-                (swagger, server) => swagger.AddServer(new OpenApiServer { Url = ContractDocument.ServerUrlOf(server.Value) })
-            );
-        builder.Services.AddSwaggerGen(swagger =>
+        services.AddEndpointsApiExplorer();
+        services.AddSwaggerGen(swagger =>
         {
+            swagger.AddServer(new OpenApiServer { Url = "/" });
             swagger.SwaggerDoc(
                 ContractDocument.Name,
                 new OpenApiInfo

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -14,6 +15,7 @@ namespace LockService.Api.OpenApi;
 /// <summary>
 /// Adds to the schemas the constraints, nullability and defaults that Swashbuckle does not derive correctly from attributes.
 /// </summary>
+[RequiresUnreferencedCode("Reads the request and response types by reflection.")]
 internal sealed class SchemaDetailsFilter : ISchemaFilter
 {
     public void Apply(IOpenApiSchema schema, SchemaFilterContext context)
@@ -68,6 +70,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
         }
 
         member.GetCustomAttribute<StringFormatAttribute>()?.ApplyTo(schema.Items as OpenApiSchema ?? schema);
+        schema.MinItems = schema.MinItems == 0 ? null : schema.MinItems;
         if (member.GetCustomAttribute<RangeAttribute>() is { Maximum: double and >= long.MaxValue })
         {
             // The format int64 implies this bound, and as a double it would be rounded up.

@@ -69,8 +69,7 @@ internal static class RequestJson
         // Null is a legitimate value for a JsonText, and nullable value types already accept it. Other value types need a converter.
         if (member.PropertyType != typeof(JsonText) && Nullable.GetUnderlyingType(member.PropertyType) is null)
         {
-            Type converter = typeof(DefaultForNull<>).MakeGenericType(member.PropertyType);
-            member.CustomConverter = (JsonConverter)Activator.CreateInstance(converter, member.Get!(empty), member.Options)!;
+            member.CustomConverter = new DefaultForNull(member.Get!(empty)!);
         }
     }
 
@@ -90,17 +89,19 @@ internal static class RequestJson
             writer.WriteNumberValue(long.CreateChecked(value));
     }
 
-    /// <summary>Reads null as the property's default value.</summary>
-    private sealed class DefaultForNull<T>(T value, JsonSerializerOptions options) : JsonConverter<T>
-        where T : struct
+    /// <summary>
+    /// Reads null as the property's default value. It is not generic, because a native executable cannot instantiate a generic type at run time.
+    /// </summary>
+    private sealed class DefaultForNull(object fallback) : JsonConverter<object>
     {
-        private readonly JsonConverter<T> _inner = (JsonConverter<T>)options.GetConverter(typeof(T));
-
         public override bool HandleNull => true;
 
-        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.TokenType == JsonTokenType.Null ? value : _inner.Read(ref reader, typeToConvert, options);
+        public override bool CanConvert(Type typeToConvert) => typeToConvert == fallback.GetType();
 
-        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => _inner.Write(writer, value, options);
+        public override object? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.TokenType == JsonTokenType.Null ? fallback : JsonSerializer.Deserialize(ref reader, Of(fallback.GetType()));
+
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, Of(fallback.GetType()));
     }
 }

@@ -39,7 +39,7 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
 
     private void ValidateObject(object instance, string path)
     {
-        var context = new ValidationContext(instance);
+        var context = new ValidationContext(instance, displayName: "body", serviceProvider: null, items: null);
         foreach (Field field in s_fields.GetOrAdd(instance.GetType(), FieldsOf))
         {
             object? value = field.Get(instance);
@@ -156,9 +156,10 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
         (attribute, value) switch
         {
             (RangeAttribute range, _) => $"must be an integer from {ToLong(range.Minimum)} to {ToLong(range.Maximum)}, but is {value}.",
-            (LengthAttribute length, ICollection items) =>
+            (ItemCountAttribute { MinimumLength: 0 } length, ICollection items) =>
+                $"must have at most {length.MaximumLength} items, but has {items.Count}.",
+            (ItemCountAttribute length, ICollection items) =>
                 $"must have {length.MinimumLength} to {length.MaximumLength} items, but has {items.Count}.",
-            (MaxLengthAttribute length, ICollection items) => $"must have at most {length.Length} items, but has {items.Count}.",
             _ => null,
         };
 

@@ -10,7 +10,7 @@ public sealed record RenewLeasesRequest
     public const int MaxLeases = 1_000;
 
     /// <summary>The lease ids. All kinds of lease are accepted except leases on queue messages.</summary>
-    [Required, Length(1, MaxLeases), LeaseId]
+    [Required, ItemCount(1, MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
     /// <summary>
@@ -25,6 +25,6 @@ public sealed record RenewLeasesRequest
 public sealed record ReleaseLeasesRequest
 {
     /// <summary>The lease ids. All kinds of lease are accepted except leases on queue messages.</summary>
-    [Required, Length(1, RenewLeasesRequest.MaxLeases), LeaseId]
+    [Required, ItemCount(1, RenewLeasesRequest.MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 }

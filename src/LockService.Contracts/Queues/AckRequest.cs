@@ -10,7 +10,7 @@ public sealed record AckRequest
     public const int MaxLeases = 100;
 
     /// <summary>The lease ids returned by dequeue.</summary>
-    [Required, Length(1, MaxLeases), LeaseId(IsForMessage = true)]
+    [Required, ItemCount(1, MaxLeases), LeaseId(IsForMessage = true)]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 }
 
@@ -21,7 +21,7 @@ public sealed record NackRequest
     public const int MaxReasonLength = 1_000;
 
     /// <summary>The lease ids returned by dequeue.</summary>
-    [Required, Length(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
+    [Required, ItemCount(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
     /// <summary>
@@ -40,7 +40,7 @@ public sealed record NackRequest
 public sealed record ExtendRequest
 {
     /// <summary>The lease ids returned by dequeue.</summary>
-    [Required, Length(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
+    [Required, ItemCount(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
     /// <summary>

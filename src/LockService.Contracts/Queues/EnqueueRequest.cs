@@ -54,7 +54,7 @@ public sealed record EnqueueRequest : IValidatableObject
     /// <summary>
     /// A batch of messages, enqueued in this order. The bodies may total at most 900 KiB. Cannot be combined with any other field.
     /// </summary>
-    [Length(1, MaxMessages)]
+    [ItemCount(1, MaxMessages)]
     public IReadOnlyList<NewMessage>? Messages { get; set; }
 
     /// <summary>The request's messages as a list, whether it has a single body or a batch.</summary>

@@ -60,6 +60,6 @@ public enum PurgedState
 public sealed record RedriveRequest
 {
     /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued.</summary>
-    [Length(1, AckRequest.MaxLeases)]
+    [ItemCount(1, AckRequest.MaxLeases)]
     public IReadOnlyList<string>? MessageIds { get; set; }
 }

@@ -144,7 +144,7 @@ public sealed class BaselineTests : IDisposable
     }
 
     private static Task<ServiceProcess> StartWithSmallPagesAsync(TestServer server) =>
-        ServiceProcess.StartPatientAsync(server.ConnectString, ["TEST_PAGE_ENTRIES=2"], s_settings);
+        ServiceProcess.StartPatientAsync(server.ConnectString, ["TEST_LOCKSERVICE_PAGE_ENTRIES=2"], s_settings);
 
     private static async Task<string> IdOfAsync(ServiceProcess instance) =>
         (await new Caller(instance.Http).GetAsync("/v1/status")).Text("instanceId");

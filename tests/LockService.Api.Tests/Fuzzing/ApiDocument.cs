@@ -1,8 +1,6 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using LockService.Api.OpenApi;
 using LockService.Testing;
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
 
 namespace LockService.Api.Tests.Fuzzing;
 
@@ -22,7 +20,7 @@ internal sealed class ApiDocument
         ];
     }
 
-    internal static ApiDocument Committed { get; } = Load(Repository.File("openapi.yaml"));
+    internal static ApiDocument Committed { get; } = new(ContractDocument.Parse(File.ReadAllText(Repository.File("openapi.yaml"))));
 
     internal IReadOnlyList<ApiOperation> Operations { get; }
 
@@ -31,26 +29,6 @@ internal sealed class ApiDocument
     /// <summary>Follows a <c>$ref</c>; returns any other node unchanged.</summary>
     internal JsonNode Resolve(JsonNode node) =>
         node["$ref"] is { } reference ? ((string)reference!).Split('/')[1..].Aggregate(_root, (parent, name) => parent[name]!) : node;
-
-    private static ApiDocument Load(string path)
-    {
-        using StreamReader reader = File.OpenText(path);
-        var yaml = new YamlStream();
-        yaml.Load(reader);
-        return new ApiDocument(ToJson(yaml.Documents[0].RootNode)!);
-    }
-
-    private static JsonNode? ToJson(YamlNode node) =>
-        node switch
-        {
-            YamlMappingNode map => new JsonObject(map.Select(entry => KeyValuePair.Create(entry.Key.ToString(), ToJson(entry.Value)))),
-            YamlSequenceNode list => new JsonArray([.. list.Select(ToJson)]),
-            YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "" } => null,
-            YamlScalarNode { Style: ScalarStyle.Plain, Value: "true" or "false" } flag => flag.Value == "true",
-            YamlScalarNode { Style: ScalarStyle.Plain } text
-                when long.TryParse(text.Value, CultureInfo.InvariantCulture, out long number) => number,
-            _ => node.ToString(),
-        };
 }
 
 /// <summary>One method of one path in the OpenAPI document.</summary>

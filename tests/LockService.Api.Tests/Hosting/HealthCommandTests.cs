@@ -31,7 +31,7 @@ public sealed class HealthCommandTests
                 "health"
             )
         );
-        Assert.True(await HealthCommand.TryRunAsync(["health", $"--urls=https://*:{secure.Port}"]));
+        await HealthCommand.RunAsync([$"--urls=https://*:{secure.Port}"]);
         File.Delete(file);
     }
 
@@ -42,7 +42,7 @@ public sealed class HealthCommandTests
 
         ServiceCommand alone = await ServiceCommand.RunAsync([], "health", $"--urls={service.Address}");
         StartupException ended = await Assert.ThrowsAsync<StartupException>(() =>
-            HealthCommand.TryRunAsync(["health", $"--urls=http://127.0.0.1:{FreePort.Next()}"])
+            HealthCommand.RunAsync([$"--urls=http://127.0.0.1:{FreePort.Next()}"])
         );
 
         Assert.Equal(1, alone.ExitCode);

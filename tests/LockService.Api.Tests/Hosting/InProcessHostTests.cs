@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using LockService.Api.Access;
 using LockService.Api.Hosting;
 using LockService.Testing;
@@ -23,7 +24,7 @@ public sealed class InProcessHostTests : IDisposable
         (string key, PrincipalKey entry) = ApiKey.New();
         await File.WriteAllTextAsync(
             keyFile,
-            $$"""{"principals":[{"name":"ann","keys":[{{PrincipalFile.Write(entry)}}],"permissions":["use locks/*"]}]}"""
+            $$"""{"principals":[{"name":"ann","keys":[{{JsonSerializer.Serialize(entry, PrincipalJson.Default.PrincipalKey)}}],"permissions":["use locks/*"]}]}"""
         );
         await using ServiceFactory open = NewFactory(host => host.UseSetting("LockService:Store", "memory"));
         await using ServiceFactory keyed = NewFactory(host =>

@@ -110,7 +110,7 @@ public sealed partial class MisnamedSettingTests
     [InlineData("--LockServce:Rot: there is no such setting. Did you mean --LockService:Root?", "--LockServce:Rot=/a")]
     [InlineData("--LockService:Root: its value is missing.", "--LockService:Root", "--Logging:LogLevel:Default=Debug")]
     [InlineData("--port: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "--port", "80")]
-    [InlineData("-h: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "-h")]
+    [InlineData("-p: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "-p")]
     [InlineData("start: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "start")]
     [InlineData(null, "--urls", "http://127.0.0.1:0", "--LockService:Root=/a=b", "--OTEL_SERVICE_NAME=locks")]
     public void Argument_that_the_framework_would_ignore_is_rejected(string? expected, params string[] arguments) =>

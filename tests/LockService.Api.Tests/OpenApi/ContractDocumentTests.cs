@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using LockService.Api.OpenApi;
 using LockService.Api.Settings;
 using LockService.Testing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -17,7 +16,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     public async Task Committed_OpenAPI_document_matches_the_generated_one()
     {
         string committed = Repository.File("openapi.yaml");
-        string generated = fixture.Service.Services.GetRequiredService<ContractDocument>().GenerateYaml();
+        string generated = await GeneratedDocument.YamlAsync();
         if (Environment.GetEnvironmentVariable("UPDATE_OPENAPI") == "1")
         {
             await File.WriteAllTextAsync(committed, generated);
@@ -33,7 +32,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     public async Task Committed_reference_pages_match_the_generated_ones()
     {
         string folder = Repository.File("docs/reference/api");
-        IReadOnlyDictionary<string, string> pages = new ReferencePages(await DocumentAsync()).Write();
+        IReadOnlyDictionary<string, string> pages = new ReferencePages(await GeneratedDocument.JsonAsync()).Write();
         if (Environment.GetEnvironmentVariable("UPDATE_OPENAPI") == "1")
         {
             Directory.Delete(folder, recursive: true);
@@ -47,6 +46,10 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             "docs/reference/api is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files."
         );
     }
+
+    [Fact]
+    public async Task JSON_that_the_service_converts_from_the_YAML_equals_the_generated_JSON() =>
+        Assert.Equal((await GeneratedDocument.JsonAsync()).ToJsonString(), (await DocumentAsync()).ToJsonString());
 
     [Theory]
     [InlineData("/openapi.yaml")]
@@ -382,9 +385,9 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public void Document_for_Swagger_UI_needs_no_generator_and_has_the_path_prefix()
+    public void Document_for_Swagger_UI_has_the_path_prefix()
     {
-        var document = new ContractDocument(swagger: null!, Options.Create(new ServerOptions { PathBase = "/shard-a" }));
+        var document = new ContractDocument(Options.Create(new ServerOptions { PathBase = "/shard-a" }));
 
         Assert.Contains("\nservers:\n  - url: /shard-a\npaths:\n", document.Yaml, StringComparison.Ordinal);
     }

@@ -19,7 +19,7 @@ public sealed record AssignmentRequest : IWaitingRequest
     public int? Partitions { get; set; }
 
     /// <summary>The partitions from an earlier response's `revoked` list that the member has stopped working on.</summary>
-    [MaxLength(MaxPartitions)]
+    [ItemCount(0, MaxPartitions)]
     public IReadOnlyList<ReleasedPartition> Released { get; set; } = [];
 
     /// <summary>For long polling: wait up to `waitMs` until the assignment's generation differs from this one.</summary>

@@ -134,7 +134,7 @@ public sealed record EnqueueOperation : IValidatableObject
     public string? GroupId { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.Messages"/>
-    [Length(1, EnqueueRequest.MaxMessages)]
+    [ItemCount(1, EnqueueRequest.MaxMessages)]
     public IReadOnlyList<NewMessage>? Messages { get; set; }
 
     /// <summary>Returns the equivalent request for the enqueue endpoint.</summary>
@@ -162,7 +162,7 @@ public sealed record AckOperation
     public string Queue { get; set; } = "";
 
     /// <inheritdoc cref="AckRequest.LeaseIds"/>
-    [Required, Length(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
+    [Required, ItemCount(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 }
 

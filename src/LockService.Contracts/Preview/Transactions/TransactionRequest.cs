@@ -17,17 +17,17 @@ public sealed record TransactionRequest : IValidatableObject
     public const int MaxBytes = 900 * 1024;
 
     /// <summary>The conditions. `then` is applied if all are met or the list is empty.</summary>
-    [MaxLength(MaxOperations)]
+    [ItemCount(0, MaxOperations)]
     public IReadOnlyList<TransactionConditionRequest> If { get; set; } = [];
 
     /// <summary>
     /// The operations to apply if all conditions are met. They run in order, and each sees the effects of the preceding ones.
     /// </summary>
-    [Required, MaxLength(MaxOperations)]
+    [Required, ItemCount(0, MaxOperations)]
     public IReadOnlyList<TransactionOperationRequest> Then { get; set; } = [];
 
     /// <summary>The operations to apply if any condition is not met.</summary>
-    [MaxLength(MaxOperations)]
+    [ItemCount(0, MaxOperations)]
     public IReadOnlyList<TransactionOperationRequest> Else { get; set; } = [];
 
     /// <inheritdoc/>

@@ -43,7 +43,7 @@ internal sealed class FaultCluster : IAsyncDisposable
         _ports = [FreePort.Next()];
         _data = Directory.CreateTempSubdirectory("lockservice-faults-");
         Instances = [.. Enumerable.Range(0, Size).Select(_ => NewInstance())];
-        Instances[0].Embedded = [$"LockService__DataDirectory={_data.FullName}", $"TEST_STORE_PORT={_ports[0]}"];
+        Instances[0].Embedded = [$"LockService__DataDirectory={_data.FullName}", $"TEST_LOCKSERVICE_STORE_PORT={_ports[0]}"];
     }
 
     private FaultCluster(

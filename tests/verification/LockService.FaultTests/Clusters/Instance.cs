@@ -70,7 +70,7 @@ internal sealed class Instance : IAsyncDisposable
         ServiceProcess process = await ServiceProcess.StartAsync(
             Assembly,
             servers,
-            ["TEST_PAGE_ENTRIES=2", .. Embedded, .. environment ?? []],
+            ["TEST_LOCKSERVICE_PAGE_ENTRIES=2", .. Embedded, .. environment ?? []],
             settings
         );
         Front.Retarget(process.Address.Port);
