@@ -4,18 +4,25 @@
 # The SDK cross-compiles on the build machine's platform and the final stage runs no commands, so multi-platform builds need no emulator.
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
+# Native AOT needs a linker: gcc for the build machine's architecture, or clang with a cross toolchain for the other one.
+RUN if [ "$TARGETARCH" = "$(dpkg --print-architecture)" ]; then tools="gcc libc6-dev"; else tools="clang crossbuild-essential-$TARGETARCH"; fi \
+    && apt-get update && apt-get install -y --no-install-recommends $tools
 WORKDIR /source
 # .dockerignore limits the context to the files that the build needs.
 COPY . .
-RUN --mount=type=cache,target=/root/.nuget/packages \
-    dotnet publish src/LockService.Api --configuration Release --arch "$TARGETARCH" --output /app --disable-build-servers \
-    -p:PublishReadyToRun=true
+# The service does not read the deps.json file. It lists the compiled-in packages for SBOM generators and vulnerability scanners.
+RUN --mount=type=cache,target=/root/.nuget/packages,sharing=locked \
+    if [ "$TARGETARCH" = arm64 ]; then machine=aarch64; else machine=x86_64; fi \
+    && dotnet publish src/LockService.Api --arch "$TARGETARCH" --output /publish --disable-build-servers \
+        -p:ObjCopyName="$machine-linux-gnu-objcopy" \
+    && install -D /publish/LockService.Api /app/lockservice \
+    && install -m 644 /publish/libe_sqlite3.so artifacts/bin/LockService.Api/*/LockService.Api.deps.json /app
 # The embedded store's data directory is created here because the final image has no shell. It is nested in /state because COPY preserves
 # the mode of a directory's contents, but not of the directory itself.
 RUN mkdir -p -m 700 /state/data
 
-# A distroless image with the ASP.NET Core runtime: no shell, no package manager, and a non-root user.
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
+# A distroless image with the C library and OpenSSL: no .NET runtime, no shell, no package manager, and a non-root user.
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 ARG VERSION=0.1.0
 ARG REVISION
 LABEL org.opencontainers.image.title="LockService" \
@@ -23,7 +30,7 @@ LABEL org.opencontainers.image.title="LockService" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.licenses="MIT" \
-      org.opencontainers.image.base.name="mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled"
+      org.opencontainers.image.base.name="mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled"
 
 WORKDIR /app
 COPY --from=build /app ./
@@ -46,5 +53,5 @@ STOPSIGNAL SIGTERM
 # The base image defines this user. The service needs no write access to /app.
 USER $APP_UID
 
-HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["dotnet", "/app/LockService.Api.dll", "health"]
-ENTRYPOINT ["dotnet", "/app/LockService.Api.dll"]
+HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["/app/lockservice", "health"]
+ENTRYPOINT ["/app/lockservice"]

@@ -7,9 +7,9 @@ COPY --from=mcr.microsoft.com/dotnet/sdk:10.0 /usr/share/dotnet /usr/share/dotne
 COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 ENV DOTNET_ROOT=/usr/share/dotnet DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 LANG=C.UTF-8
 
-# libicu is for the SDK. gcc and zlib are for the Native AOT build of lockctl. The mounted repository belongs to the host's user.
+# libicu is for the SDK. The mounted repository belongs to the host's user.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates gcc git libc6-dev libicu72 procps zlib1g-dev \
+    && apt-get install -y --no-install-recommends ca-certificates git libicu72 procps \
     && ln -s /usr/share/dotnet/dotnet /usr/local/bin/dotnet \
     && git config --system safe.directory '*'
 

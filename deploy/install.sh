@@ -60,10 +60,17 @@ completion() {
 get SHA256SUMS
 mkdir -p "$prefix/bin"
 for program in "$@"; do
-  get "$program-$platform"
-  (is_intact "$program-$platform") || fail "$program-$platform is damaged: its checksum does not match SHA256SUMS. Download it again."
-  install -m 755 "$work/$program-$platform" "$prefix/bin/$program"
-  if [ "$program" = lockctl ]; then
+  file=$program-$platform
+  [ "$program" != lockservice ] || file=$file.tar.gz
+  get "$file"
+  (is_intact "$file") || fail "$file is damaged: its checksum does not match SHA256SUMS. Download it again."
+  if [ "$program" = lockservice ]; then
+    # SQLite's library must stay beside the executable.
+    mkdir -p "$prefix/lib/lockservice"
+    tar -C "$prefix/lib/lockservice" -xozf "$work/$file"
+    ln -sf ../lib/lockservice/lockservice "$prefix/bin/lockservice"
+  else
+    install -m 755 "$work/$file" "$prefix/bin/$program"
     completion bash "$prefix/share/bash-completion/completions/lockctl"
     completion zsh "$prefix/share/zsh/site-functions/_lockctl"
     completion fish "$prefix/share/fish/vendor_completions.d/lockctl.fish"

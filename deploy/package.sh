@@ -3,13 +3,15 @@
 #
 #   deploy/package.sh [--here] [--to DIRECTORY] [PART...]
 #
-#   --here  Build executables for this machine's platform only. The default is Linux, macOS and Windows.
+#   --here  Build executables for this machine's platform only, and also leave them ready to run, as lockctl and lockservice.
+#           The default is Linux, macOS and Windows.
 #   --to    The output directory. The default is artifacts/packages, which is emptied first if no PART is given.
-#   PART    lockctl, lockservice, python, typescript, dotnet, go, java, chart or sbom. The default is all of them.
+#   PART    lockctl, lockservice, python, typescript, dotnet, dotnet-testhost, go, java, chart or sbom. The default is all of them.
 #           The SBOM covers the parts that precede it.
 #
-# lockctl and lockservice are self-contained executables, cross-compiled by the .NET SDK. If a C compiler is installed, lockctl for this
-# machine's platform is compiled with Native AOT, which makes it smaller and faster to start.
+# The executables for Linux are native (Native AOT), and must be built on Linux. That needs gcc or clang, and for the other architecture
+# clang and Debian's crossbuild-essential-arm64 or -amd64. The executables for macOS are native if they are built on macOS. All others
+# bundle the .NET runtime and need no C compiler; PublishAot=false in the environment selects that for every platform.
 #
 # The script installs nothing. Besides the .NET SDK it needs dpkg-deb for the Debian packages, python3 with setuptools and wheel for the
 # Python client, npm for the TypeScript client, Maven for the Java client (mvn, or the program in $MVN), helm for the chart, and syft for
@@ -20,11 +22,12 @@ repository=$(cd "$(dirname "$0")/.." && pwd)
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props")
 default_output=$repository/artifacts/packages
 output=$default_output
+builds=$repository/artifacts/package-build
 status=0
 
 usage() {
   echo "package.sh: $1" >&2
-  echo "Usage: deploy/package.sh [--here] [--to DIRECTORY] [lockctl|lockservice|python|typescript|dotnet|go|java|chart|sbom]..." >&2
+  echo "Usage: deploy/package.sh [--here] [--to DIRECTORY] [lockctl|lockservice|python|typescript|dotnet|dotnet-testhost|go|java|chart|sbom]..." >&2
   exit 2
 }
 
@@ -39,24 +42,59 @@ require() {
 build() {
   title=$1
   shift
+  printf '%s: ' "$title"
   # Not inside an "if", where the shell would ignore "set -e".
   (set -e; "$@") > "$work/log" 2>&1
   result=$?
   if [ "$result" -eq 0 ]; then
-    echo "$title: built"
+    echo built
   else
-    echo "$title: FAILED"
+    echo FAILED
     { grep -w -e error -e ERROR "$work/log" || tail -n 5 "$work/log"; } | uniq | head -n 5 | sed 's/^ */  /'
     status=1
   fi
 }
 
-# publish PROJECT PLATFORM DIRECTORY [OPTION...]
+# run_dotnet COMMAND PROJECT OPTION...: builds in a directory and in processes of its own, so that it can run beside other builds.
+run_dotnet() (
+  verb=$1 project=$2
+  shift 2
+  dotnet "$verb" "$repository/src/$project" -p:ArtifactsPath="$builds" --nologo --verbosity quiet --disable-build-servers "$@"
+)
+
+# is_native PLATFORM
+is_native() {
+  [ "${PublishAot:-}" != false ] || return 1
+  case "$1 on $here" in
+    linux-* | osx-*" on osx-"*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+# publish NAME PROJECT ASSEMBLY PLATFORM [OPTION...]: builds the executable $work/NAME-PLATFORM/NAME, and archives its debug symbols.
+# The options are for a build that is not native.
 publish() (
-  project=$1 platform=$2 directory=$3
-  shift 3
-  dotnet publish "$repository/src/$project" --configuration Release --runtime "$platform" --self-contained --output "$directory" \
-    --nologo --verbosity quiet -nodeReuse:false "$@"
+  name=$1 project=$2 assembly=$3 platform=$4
+  shift 4
+  if ! is_native "$platform"; then
+    set -- -p:PublishAot=false -p:PublishSingleFile=true "$@"
+  elif ! command -v clang && ! command -v gcc; then
+    echo "error: a native executable needs gcc or clang. Install one, or set PublishAot=false to bundle the .NET runtime instead." >&2
+    exit 1
+  else
+    case "$platform on $here" in
+      "linux-arm64 on linux-x64") set -- -p:ObjCopyName=aarch64-linux-gnu-objcopy ;;
+      "linux-x64 on linux-arm64") set -- -p:ObjCopyName=x86_64-linux-gnu-objcopy ;;
+      *) set -- ;;
+    esac
+  fi
+  run_dotnet publish "$project" --runtime "$platform" --self-contained --output "$work/$name-$platform" "$@"
+  add_to_sbom "$name-$platform" "$builds/bin/$project/release_$platform/$assembly.deps.json"
+  cd "$work/$name-$platform" || exit
+  [ "$assembly" = "$name" ] || mv "$assembly$exe" "$name$exe"
+  for symbols in "$assembly.dbg" "$assembly.dsym"; do
+    [ ! -e "$symbols" ] || tar -czf "$output/$name-symbols-$platform.tar.gz" "$symbols"
+  done
 )
 
 # add_to_sbom PACKAGE FILE...: collects the files that list a package's dependencies.
@@ -67,31 +105,23 @@ add_to_sbom() (
   cp "$@" "$directory"
 )
 
-# keep_executable FILE NAME PLATFORM: moves a published executable to the output directory as NAME-PLATFORM.
-keep_executable() {
-  case $3 in
-    win-*) mv "$1.exe" "$output/$2-$3.exe" ;;
-    *) mv "$1" "$output/$2-$3" ;;
-  esac
-}
-
+# lockctl_executable PLATFORM
 lockctl_executable() {
-  if [ "$1" = "$here" ] && { command -v clang || command -v gcc; }; then
-    publish LockService.Cli "$1" "$work/lockctl-$1"
-  else
-    publish LockService.Cli "$1" "$work/lockctl-$1" -p:PublishAot=false
-  fi
-  keep_executable "$work/lockctl-$1/lockctl" lockctl "$1"
-  add_to_sbom "lockctl-$1" "$repository/artifacts/bin/LockService.Cli/release_$1/lockctl.deps.json"
+  # Unlike the service, lockctl loses little without Native AOT.
+  command -v clang || command -v gcc || PublishAot=false
+  publish lockctl LockService.Cli lockctl "$1"
+  cd "$work/lockctl-$1" || exit
+  install "lockctl$exe" "$output/lockctl-$1$exe"
+  [ "$platforms" != "$here" ] || install "lockctl$exe" "$output"
 }
 
-# All content is extracted at startup because the service reads files next to its assemblies: appsettings.json, and the XML documentation
-# that goes into the OpenAPI document.
+# lockservice_executable PLATFORM: an archive, because the embedded store needs SQLite's library beside the executable.
 lockservice_executable() {
-  publish LockService.Api "$1" "$work/lockservice-$1" -p:PublishReadyToRun=true -p:PublishSingleFile=true \
-    -p:IncludeAllContentForSelfExtract=true
-  keep_executable "$work/lockservice-$1/LockService.Api" lockservice "$1"
-  add_to_sbom "lockservice-$1" "$repository/artifacts/bin/LockService.Api/release_$1/LockService.Api.deps.json"
+  publish lockservice LockService.Api LockService.Api "$1" -p:PublishReadyToRun=true
+  cd "$work/lockservice-$1" || exit
+  chmod 755 "lockservice$exe" ./*e_sqlite3.*
+  tar -czf "$output/lockservice-$1.tar.gz" "./lockservice$exe" ./*e_sqlite3.*
+  [ "$platforms" != "$here" ] || install "lockservice$exe" ./*e_sqlite3.* "$output"
 }
 
 # install_file MODE SOURCE TARGET: like GNU's "install -D", which macOS lacks.
@@ -134,15 +164,15 @@ Description: command-line client for LockService
 END
 }
 
-# lockservice_deb ARCHITECTURE PLATFORM: includes the .NET runtime, which Debian does not package.
+# lockservice_deb ARCHITECTURE PLATFORM
 lockservice_deb() {
   require dpkg-deb
   umask 022
   root=$work/lockservice-deb-$1
-  publish LockService.Api "$2" "$root/usr/lib/lockservice" -p:PublishReadyToRun=true
-  chmod -R go=rX "$root"
+  mkdir -p "$root/usr/lib/lockservice"
+  tar -C "$root/usr/lib/lockservice" -xzf "$output/lockservice-$2.tar.gz"
   mkdir "$root/usr/bin"
-  ln -s ../lib/lockservice/LockService.Api "$root/usr/bin/lockservice"
+  ln -s ../lib/lockservice/lockservice "$root/usr/bin/lockservice"
   install_file 644 "$repository/deploy/lockservice.service" "$root/usr/lib/systemd/system/lockservice.service"
   # Readable by root only, because settings can contain passwords.
   install_file 600 "$repository/deploy/debian/environment" "$root/etc/lockservice/environment"
@@ -185,10 +215,22 @@ typescript_client() {
   add_to_sbom typescript package-lock.json
 }
 
+# pack PROJECT...
+pack() {
+  for project in "$@"; do
+    run_dotnet pack "LockService.$project" --output "$output"
+  done
+}
+
 dotnet_client() {
-  dotnet pack "$repository" --output "$output" --nologo --verbosity quiet -nodeReuse:false
-  # The test host depends on all the other packages.
-  add_to_sbom dotnet "$repository/artifacts/bin/LockService.TestHost/release/LockService.TestHost.deps.json"
+  pack Contracts Client
+  add_to_sbom dotnet "$builds/bin/LockService.Client/release_net10.0/LockService.Client.deps.json"
+}
+
+# The test host runs the service, so it depends on a package of every project.
+dotnet_testhost() {
+  pack Contracts Client ZooKeeper EmbeddedStore Store Recipes Recipes.Preview Api TestHost
+  add_to_sbom dotnet "$builds/bin/LockService.TestHost/release/LockService.TestHost.deps.json"
 }
 
 # A source archive for a "replace" directive in go.mod, for those who cannot use "go get".
@@ -264,14 +306,14 @@ while [ $# -gt 0 ]; do
 done
 for part in "$@"; do
   case $part in
-    lockctl | lockservice | python | typescript | dotnet | go | java | chart | sbom) ;;
+    lockctl | lockservice | python | typescript | dotnet | dotnet-testhost | go | java | chart | sbom) ;;
     *) usage "unknown part '$part'." ;;
   esac
 done
 
 require dotnet || exit 1
 if [ $# -eq 0 ]; then
-  set -- lockctl lockservice python typescript dotnet go java chart sbom
+  set -- lockctl lockservice python typescript dotnet dotnet-testhost go java chart sbom
   [ "$output" != "$default_output" ] || rm -rf "$default_output"
 fi
 mkdir -p "$output" && work=$(mktemp -d) || exit 1
@@ -282,7 +324,11 @@ for part in "$@"; do
   case $part in
     lockctl | lockservice)
       for platform in $platforms; do
+        if [ "$platform" = win-x64 ]; then exe=.exe; else exe=; fi
         build "$part for $platform" "${part}_executable" "$platform"
+        [ "$result" -eq 0 ] || continue
+        # A machine without dpkg has no use for a Debian package of its own.
+        [ "$platforms" != "$here" ] || command -v dpkg-deb > /dev/null || continue
         case $platform in
           linux-x64) build "Debian package of $part for amd64" "${part}_deb" amd64 "$platform" ;;
           linux-arm64) build "Debian package of $part for arm64" "${part}_deb" arm64 "$platform" ;;
@@ -290,6 +336,7 @@ for part in "$@"; do
       done
       cp "$repository/deploy/install.sh" "$output"
       ;;
+    dotnet-testhost) build ".NET test host" dotnet_testhost ;;
     chart) build "Helm chart" chart ;;
     sbom) build SBOM sbom ;;
     *) build "$part client" "${part}_client" ;;

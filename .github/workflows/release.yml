@@ -25,14 +25,15 @@ jobs:
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - name: Check that the release has a baseline
         run: test -d "tests/integration/baselines/${GITHUB_REF_NAME#v}"
-      # Built on Debian 12, so that the native lockctl does not depend on the runner's newer glibc.
+      # Built on Debian 12, so that the native executables do not depend on the runner's newer glibc. Those for arm64 are cross-compiled.
       - name: Build the packages
         run: |
           .github/in-devcontainer.sh sh -ec "
             micromamba create --yes --quiet --prefix /tmp/tools --channel conda-forge kubernetes-helm syft nodejs=20
             ln -s /tmp/tools/bin/helm /tmp/tools/bin/syft /tmp/tools/bin/node /tmp/tools/bin/npm /usr/local/bin
+            apt-get update && apt-get install -y --no-install-recommends clang crossbuild-essential-arm64
             deploy/package.sh"
-      - name: Attach the packages to the release
+      - name: Attach the packages and their debug symbols to the release
         env:
           GH_TOKEN: ${{ github.token }}
         run: |

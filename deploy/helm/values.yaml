@@ -7,7 +7,7 @@ imagePullSecrets: []
 
 replicas: 2
 resources:
-  # With less than one CPU, a new instance can collapse under a surge. Set no CPU limit; see docs/operations/deployment.md#cpu.
+  # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/deployment.md#cpu.
   requests: { cpu: 1, memory: 256Mi }
   limits: { memory: 1Gi }
 nodeSelector: {}
