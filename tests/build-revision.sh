@@ -9,4 +9,4 @@ trap 'rm -rf "$sources"' EXIT
 git archive "${1:?Usage: tests/build-revision.sh REVISION}" | tar -x -C "$sources"
 rm -rf "$output"
 cd "$sources"
-dotnet publish src/LockService.Api --configuration Release --output "$output" --verbosity quiet --disable-build-servers
+dotnet publish src/LockService.Api --configuration Release --output "$output" --verbosity quiet --disable-build-servers -p:PublishAot=false

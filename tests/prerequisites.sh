@@ -9,7 +9,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 artifacts=$PWD/artifacts
 
-# Each line names a Debian package and a command or file that shows it is present.
+# Each line names a Debian package and a command or file that shows it is present. gcc and libc6-dev link the native executable.
 packages='
 zookeeper                /usr/share/java/zookeeper.jar
 default-jdk-headless     javac
@@ -59,6 +59,7 @@ runc                     /usr/sbin/runc
 iptables                 /usr/sbin/iptables
 netavark                 /usr/lib/podman/netavark
 aardvark-dns             /usr/lib/podman/aardvark-dns
+qemu-user-static         qemu-aarch64-static
 mmdebstrap               mmdebstrap'
 
 # apt_get ARGUMENT...: runs apt-get, through $sudo if that is set, and prints its output only if it fails.

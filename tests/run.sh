@@ -11,15 +11,16 @@ Usage: tests/run.sh              the integration tier (Category=Integration)
        tests/run.sh --faults [--minutes N] [--operations N] [--seed S] [--store zookeeper|embedded] [--controls]
                                  the fault suite, for N minutes (default 20) on each store, or until N operations are done;
                                  with --store, only the random run on that store
-       tests/run.sh --faults --upgrade-from REVISION|DIRECTORY [--minutes N] [--seed S] [--store zookeeper|embedded]
+       tests/run.sh --faults --upgrade-from REVISION|EXECUTABLE [--minutes N] [--seed S] [--store zookeeper|embedded]
                                  the random run (by default on ZooKeeper) with a rolling upgrade to this build and a rollback;
-                                 the old build is a git revision, or a directory with LockService.Api.dll
+                                 the old build is a git revision, or the service's executable
        tests/run.sh --simulate [--operations N] [--first S] [--controls]
                                  the simulation, for N operations (default 1,000,000), starting at seed S
        tests/run.sh --simulate --seed S
                                  replays one simulated history and writes its trace to a file
 
 --controls also runs builds of the service with one safety check removed, each of which must be caught.
+The tests start the native executable, which is built first, or the executable in LOCKSERVICE_TEST_SERVICE.
 END
   exit 2
 }
@@ -54,11 +55,11 @@ while [[ $# -gt 0 ]]; do
 done
 
 if [[ -n $upgrade_from ]]; then
-  if [[ ! -f $upgrade_from/LockService.Api.dll ]]; then
+  if [[ ! -f $upgrade_from ]]; then
     "$(dirname "$0")/build-revision.sh" "$upgrade_from" || exit
-    upgrade_from=$(dirname "$0")/../artifacts/previous
+    upgrade_from=$(dirname "$0")/../artifacts/previous/LockService.Api
   fi
-  LOCKSERVICE_FAULT_UPGRADE_FROM=$(realpath "$upgrade_from/LockService.Api.dll")
+  LOCKSERVICE_FAULT_UPGRADE_FROM=$(realpath "$upgrade_from")
   export LOCKSERVICE_FAULT_UPGRADE_FROM LOCKSERVICE_FAULT_STORE=${LOCKSERVICE_FAULT_STORE:-zookeeper}
 fi
 
@@ -88,7 +89,7 @@ done
 filter='Category!=Deploy'
 case $mode in
   integration)
-    filter='Category=Integration&Category!=Long&Category!=Deploy'
+    filter='(Category=Integration|Category=BothBuilds)&Category!=Long&Category!=Deploy'
     configuration=debug
     analyzers=true
     # Longer than the fault suite's own deadlines, whose messages say more about a hang.
@@ -131,6 +132,11 @@ if [[ $mode == simulate ]]; then
     trap - EXIT
     exit "$status"
   fi
+fi
+
+if [[ $mode != simulate && -z ${LOCKSERVICE_TEST_SERVICE:-} ]]; then
+  tests/build-native.sh || exit
+  export LOCKSERVICE_TEST_SERVICE=$PWD/artifacts/native/lockservice
 fi
 
 for tool in helm actionlint; do

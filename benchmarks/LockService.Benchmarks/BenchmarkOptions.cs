@@ -26,7 +26,7 @@ internal sealed record BenchmarkOptions
           --page FILE            The Markdown page whose tables and charts are rewritten (none)
           --rows A,B             Only these rows of a single section. An unknown name prints the list (all rows)
           --stores A,B           embedded (single node), zookeeper (three servers), or both (both)
-          --against DLL          peers: compare with this LockService.Api.dll instead of other systems. deployed, waiters, surge: add it (none)
+          --against EXECUTABLE   peers: compare with this build instead of other systems. deployed, waiters, surge: add it (none)
           --systems A,B          waiters, surge: service, etcd, or both (both)
           --load-seconds S       waiters: the length of a row (10). surge: the length of the surge (30)
           --instances N          peers, latency: the number of service instances on ZooKeeper (1)

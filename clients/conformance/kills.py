@@ -1,6 +1,6 @@
 """Runs clients that share locks and a queue while one of three instances is killed every 5 s.
 
-    python3 kills.py --service LockService.Api.dll --zookeeper HOST:PORT [--minutes 10] DRIVER... [-- DRIVER...]
+    python3 kills.py --service lockservice --zookeeper HOST:PORT [--minutes 10] DRIVER... [-- DRIVER...]
 
 DRIVER is the command that starts a client's driver (see README.md). Each driver runs twice. The run fails if two
 clients held a lock at the same time, if a fencing token did not increase, or if a message was lost.
@@ -30,9 +30,9 @@ QUEUE = "kills"
 class Instance:
     """A service process on its own port."""
 
-    def __init__(self, assembly: str, *settings: str) -> None:
+    def __init__(self, executable: str, *settings: str) -> None:
         self.url = f"http://127.0.0.1:{free_port()}"
-        self._command = ["dotnet", assembly, "--urls", self.url, *settings]
+        self._command = [executable, "--urls", self.url, *settings]
         self.start()
 
     def start(self) -> None:
@@ -148,7 +148,7 @@ def wait_until_ready(instances: list[Instance]) -> None:
 
 def main() -> int:
     options = argparse.ArgumentParser(description="Checks clients while service instances are killed.")
-    options.add_argument("--service", required=True, metavar="ASSEMBLY", help="LockService.Api.dll")
+    options.add_argument("--service", required=True, metavar="EXECUTABLE", help="the service's executable")
     options.add_argument("--zookeeper", required=True, metavar="HOST:PORT", help="a ZooKeeper for tests; each run leaves its own root znode")
     options.add_argument("--minutes", type=float, default=10)
     options.add_argument("driver", nargs=argparse.REMAINDER, help="the commands of drivers, with -- between them")

@@ -4,7 +4,7 @@ namespace LockService.Testing;
 
 /// <summary>
 /// The service in a process of its own, for tests that kill or signal it, or that depend on its environment, heap limit or standard output.
-/// The process exits with the test process, even if that crashes (see <see cref="StartupHook"/>). Only the methods that send signals need
+/// The process exits with the test process, even if that crashes (see <see cref="StartWatchdog"/>). Only the methods that send signals need
 /// Unix.
 /// </summary>
 public sealed class ServiceProcess : TestService
@@ -14,20 +14,24 @@ public sealed class ServiceProcess : TestService
     private ServiceProcess(string assembly, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
     {
         string urls = secure is null ? Address.ToString() : $"{Address};{secure}";
-        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, "dotnet", assembly, "--urls", urls, .. settings]);
+        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, assembly, "--urls", urls, .. settings]);
         start.RedirectStandardInput = true;
         start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
         _process = Process.Start(start)!;
         ProcessId = _process.Id;
-        Exited = WaitForExitAsync();
+        bool isNative = !File.Exists(Path.Combine(Path.GetDirectoryName(assembly)!, "LockService.Api.dll"));
+        Exited = WaitForExitAsync(isNative ? StartWatchdog() : null);
     }
 
+    /// <summary>The executable of the ordinary build, which is copied next to the tests that reference the service.</summary>
+    public static string JitExecutable { get; } =
+        Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "LockService.Api.exe" : "LockService.Api");
+
     /// <summary>
-    /// The service's assembly, which the build copies next to the tests that reference it. <c>LOCKSERVICE_TEST_SERVICE</c> selects another
-    /// build, such as a published one.
+    /// The executable under test: <c>LOCKSERVICE_TEST_SERVICE</c>, which <c>tests/run.sh</c> sets to the native executable, or else
+    /// <see cref="JitExecutable"/>.
     /// </summary>
-    public static string BuiltAssembly { get; } =
-        Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_SERVICE") ?? Path.Combine(AppContext.BaseDirectory, "LockService.Api.dll");
+    public static string BuiltAssembly { get; } = Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_SERVICE") ?? JitExecutable;
 
     /// <summary>The operating system's id of the process.</summary>
     public int ProcessId { get; }
@@ -145,10 +149,19 @@ public sealed class ServiceProcess : TestService
         }
     }
 
-    private async Task<int> WaitForExitAsync()
+    /// <summary>
+    /// Starts a shell that kills the service when the pipe from the test process closes. A JIT build does that itself, on any operating
+    /// system, but a native executable cannot load the <see cref="StartupHook"/>.
+    /// </summary>
+    private Process StartWatchdog() =>
+        Process.Start(new ProcessStartInfo("sh", ["-c", "read -r _; kill -KILL $0", $"{ProcessId}"]) { RedirectStandardInput = true })!;
+
+    private async Task<int> WaitForExitAsync(Process? watchdog)
     {
         await Task.WhenAll(ReadLogAsync(_process.StandardOutput), ReadLogAsync(_process.StandardError));
         await _process.WaitForExitAsync();
+        watchdog?.Kill();
+        watchdog?.Dispose();
         return _process.ExitCode;
     }
 

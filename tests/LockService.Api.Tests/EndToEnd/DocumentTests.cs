@@ -11,8 +11,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// directory. All sections run in order and then in reverse, which shows that none depends on another or on an empty store.
 /// </summary>
 [Trait("Category", "Integration")]
-public sealed class DocumentTests()
-    : InProcessClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks")
+public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks")
 {
     private const string End = "--end-of-answer--";
 

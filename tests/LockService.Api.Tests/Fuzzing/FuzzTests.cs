@@ -16,6 +16,16 @@ public sealed class FuzzTests(ITestOutputHelper output)
     public Task Short_run_gets_only_documented_responses() =>
         RunAsync(Seeds.Draw(output.WriteLine, usual: 1), requests: 1_500, minLeaseMs: 60_000);
 
+    /// <summary>In the native executable, a response whose type has no generated serializer would be a server error.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Executable_gives_only_documented_responses()
+    {
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory");
+        await service.ReadyAsync();
+        await RunAsync(service, Seeds.Draw(output.WriteLine, usual: 1), requests: 1_500, minLeaseMs: 60_000);
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Long_run_succeeds_with_every_operation_and_gets_only_documented_responses()
@@ -64,6 +74,11 @@ public sealed class FuzzTests(ITestOutputHelper output)
     private async Task<ApiFuzzer> RunAsync(int seed, int requests, long minLeaseMs)
     {
         await using InProcessService service = await InProcessService.StartAsync();
+        return await RunAsync(service, seed, requests, minLeaseMs);
+    }
+
+    private async Task<ApiFuzzer> RunAsync(TestService service, int seed, int requests, long minLeaseMs)
+    {
         using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { BaseAddress = service.Address };
         var fuzzer = new ApiFuzzer(ApiDocument.Committed, http, minLeaseMs);
 

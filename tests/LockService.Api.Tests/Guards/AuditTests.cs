@@ -5,6 +5,7 @@ using Xunit;
 namespace LockService.Api.Tests.Guards;
 
 /// <summary>The audit log records who made each change.</summary>
+[Trait("Category", "BothBuilds")]
 public sealed class AuditTests
 {
     [Fact]

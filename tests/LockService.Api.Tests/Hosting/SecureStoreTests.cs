@@ -50,7 +50,7 @@ public sealed class SecureStoreTests : IAsyncLifetime
     [InlineData("Sasl", "/sasl")]
     public async Task Service_grants_locks_over_TLS_with_a_password_from_a_file(string scheme, string chroot)
     {
-        await using InProcessService service = await StartAsync(
+        await using ServiceProcess service = await StartAsync(
             chroot,
             $"--LockService:ZooKeeper{scheme}User=locks",
             $"--LockService:ZooKeeper{scheme}PasswordFile={PathOf("password")}"
@@ -71,7 +71,7 @@ public sealed class SecureStoreTests : IAsyncLifetime
     [Fact]
     public async Task Wrong_password_fails_readiness_and_the_cause_is_reported()
     {
-        await using InProcessService service = await StartAsync(
+        await using ServiceProcess service = await StartAsync(
             "/sasl",
             "--LockService:ZooKeeperSaslUser=locks",
             $"--LockService:ZooKeeperSaslPasswordFile={PathOf("wrong")}"
@@ -82,7 +82,7 @@ public sealed class SecureStoreTests : IAsyncLifetime
         );
 
         await Eventually.TrueAsync("the probe names the cause", async () =>
-            (await service.Caller.GetAsync("/readyz")).Expect(503).Body.Contains("credentials", StringComparison.Ordinal)
+            (await new Caller(service.Http).GetAsync("/readyz")).Expect(503).Body.Contains("credentials", StringComparison.Ordinal)
         );
         Assert.DoesNotContain("wrong-horse", service.LogTail(), StringComparison.Ordinal);
     }
@@ -90,7 +90,7 @@ public sealed class SecureStoreTests : IAsyncLifetime
     [Fact]
     public async Task Server_certificate_with_another_name_is_rejected()
     {
-        await using InProcessService service = await StartAsync("", "--LockService:ZooKeeperCertificateName=elsewhere.example");
+        await using ServiceProcess service = await StartAsync("", "--LockService:ZooKeeperCertificateName=elsewhere.example");
 
         await Eventually.TrueAsync("the cause is logged", () =>
             service.LogTail().Contains("RemoteCertificateNameMismatch", StringComparison.Ordinal)
@@ -101,8 +101,8 @@ public sealed class SecureStoreTests : IAsyncLifetime
 
     private string PathOf(string name) => Path.Combine(_directory, name);
 
-    private Task<InProcessService> StartAsync(string chroot, params string[] settings) =>
-        InProcessService.StartOnAsync(
+    private Task<ServiceProcess> StartAsync(string chroot, params string[] settings) =>
+        ServiceProcess.StartPatientAsync(
             $"localhost:{_front.Port}{chroot}",
             [
                 "--LockService:ZooKeeperTls=true",

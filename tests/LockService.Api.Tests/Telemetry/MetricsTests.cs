@@ -7,6 +7,7 @@ namespace LockService.Api.Tests.Telemetry;
 
 /// <summary>The Prometheus metrics, and their use in the dashboards, alerts and monitoring guide.</summary>
 [Collection(SharedMeasuredService.Name)]
+[Trait("Category", "BothBuilds")]
 public sealed partial class MetricsTests(MeasuredService service)
 {
     private static readonly string s_alerts = Repository.File("deploy/helm/alerts.yaml");

@@ -6,6 +6,7 @@ namespace LockService.Api.Tests.Telemetry;
 
 /// <summary>The spans that a collector receives for a traced request.</summary>
 [Collection(SharedMeasuredService.Name)]
+[Trait("Category", "BothBuilds")]
 public sealed class TraceTests(MeasuredService service)
 {
     [Theory]

@@ -9,7 +9,7 @@ namespace LockService.Cli.Tests.Commands;
 [Trait("Category", "Long")]
 public sealed class PackageTests(ServiceFixture service) : IDisposable
 {
-    /// <summary>Builds without Native AOT, which would take a minute. Packages for other platforms are built the same way.</summary>
+    /// <summary>Builds without Native AOT, which would take a minute. Packages for macOS and Windows are built the same way.</summary>
     private const string Script = """
         set -e
         PublishAot=false DPKG_DEB_COMPRESSOR_TYPE=none "$REPOSITORY/deploy/package.sh" --here --to packages lockctl > log || { cat log; exit 1; }

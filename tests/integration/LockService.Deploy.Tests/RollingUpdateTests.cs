@@ -65,7 +65,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     public async Task The_previous_release_serves_beside_this_one_during_an_update_and_a_rollback()
     {
         string revision = Environment.GetEnvironmentVariable("LOCKSERVICE_PREVIOUS") ?? "";
-        string previous = Repository.File("artifacts/previous/LockService.Api.dll");
+        string previous = Repository.File("artifacts/previous/LockService.Api");
         await Shell.RunAsync("previous.sh", revision);
         await _cluster.StartAsync(previous);
 

@@ -47,7 +47,8 @@ public sealed class DotnetPackageTests : IDisposable
     [Trait("Category", "Long")]
     public async Task Readme_example_holds_a_lock_in_a_new_NET_8_project()
     {
-        await PackAsync();
+        await PackAsync("dotnet");
+        Assert.Equal(2, Directory.GetFiles($"{_folder}/packages", "*.nupkg").Length);
         string readme = await ReadmeInPackageAsync();
         await File.WriteAllTextAsync($"{_folder}/Program.csproj", Project);
         await File.WriteAllTextAsync(
@@ -81,7 +82,7 @@ public sealed class DotnetPackageTests : IDisposable
     [Trait("Category", "Long")]
     public async Task Test_host_runs_in_a_new_project_and_ignores_the_settings_of_that_project()
     {
-        await PackAsync();
+        await PackAsync("dotnet-testhost");
         await File.WriteAllTextAsync($"{_folder}/Program.csproj", TestHostProject);
         await File.WriteAllTextAsync(
             $"{_folder}/Program.cs",
@@ -115,15 +116,15 @@ public sealed class DotnetPackageTests : IDisposable
     }
 
     /// <summary>Builds in a copy of the repository, so that the binaries that other tests are running stay untouched.</summary>
-    private Task<string> PackAsync()
+    private Task<string> PackAsync(string part)
     {
         const string script = """
             copy=$(mktemp -d)
             trap 'rm -rf "$copy"' EXIT
             tar -C "$0" --exclude=./artifacts --exclude=./.git --exclude=./clients -c . | tar -C "$copy" -x
-            "$copy/deploy/package.sh" --to "$1" dotnet
+            "$copy/deploy/package.sh" --to "$1" "$2"
             """;
-        return Tool.RunAsync("sh", "-ec", script, Repository.File("."), $"{_folder}/packages");
+        return Tool.RunAsync("sh", "-ec", script, Repository.File("."), $"{_folder}/packages", part);
     }
 
     private async Task<string> ReadmeInPackageAsync()

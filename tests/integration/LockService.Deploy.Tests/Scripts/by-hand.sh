@@ -3,11 +3,7 @@ export no_proxy='*'
 net=127.$((RANDOM % 250 + 1)).$((RANDOM % 250))
 example 'Three instances by hand' | sed "s/net=127.0.1/net=$net/" > example.sh
 (($(wc -l < example.sh) <= 30))
-cat > lockservice << 'END'
-#!/bin/sh
-exec dotnet "$SERVICE" "$@"
-END
-chmod +x lockservice
+ln -s "$SERVICE" lockservice
 
 # These options make the JVMs start faster and keep them from looking the addresses up in DNS.
 PATH=$PWD:$PATH JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djdk.net.hosts.file=/etc/hosts' dash example.sh

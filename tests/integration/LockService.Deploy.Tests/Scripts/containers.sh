@@ -48,15 +48,14 @@ stand_in() {
 
 debian tests-debian minbase ca-certificates,curl,libicu72,systemd,default-jre-headless,libzookeeper-java,libslf4j-java
 # shellcheck disable=SC2016 # The hook expands $1.
-debian tests-libraries extract libc6,libgcc-s1,libssl3,libstdc++6 --extract-hook='rm -rf "$1"/usr/share "$1"/usr/lib/*/gconv && mkdir -p -m 1777 "$1/tmp"'
+debian tests-libraries extract libc6,libgcc-s1,libssl3 --extract-hook='rm -rf "$1"/usr/share "$1"/usr/lib/*/gconv && mkdir -p -m 1777 "$1/tmp"'
 dotnet_root=$(dirname "$(readlink -f "$(command -v dotnet)")")
-mkdir -p context/dotnet
-cp -r "$dotnet_root"/{dotnet,host,shared} context/dotnet
+mkdir context
 echo app:x:1654:1654::/:/bin/false > context/passwd
 cp "$SCRIPTS/zookeeper-entrypoint.sh" "$REPOSITORY"/artifacts/zookeeper/*.jar context
 stand_in sdk "$(grep -om 1 '[^ ]*/sdk:[^ ]*' "$REPOSITORY/Dockerfile")"
-base_image=$(grep -om 1 '[^ ]*/aspnet:[^ ]*' "$REPOSITORY/Dockerfile")
-stand_in aspnet "$base_image"
+base_image=$(grep -om 1 '[^ ]*/runtime-deps:[^ ]*' "$REPOSITORY/Dockerfile")
+stand_in runtime-deps "$base_image"
 stand_in zookeeper "$(grep -om 1 'zookeeper:[0-9.]\+' "$REPOSITORY/deploy/compose.yaml")"
 
 # build_image OPTION...: builds the Dockerfile with this machine's SDK and NuGet settings. They are mounted, so they end up in no image.

@@ -1,5 +1,8 @@
 source "$SCRIPTS/containers.sh"
-DPKG_DEB_COMPRESSOR_TYPE=none "$REPOSITORY/deploy/package.sh" --here --to packages lockservice
+"$REPOSITORY/tests/build-native.sh"
+cp -r "$REPOSITORY/artifacts/native" packages
+echo "Figure: the executable is $(($(stat -c %s packages/lockservice) / 1000000)) MB."
+prints .dbg tar -tf packages/lockservice-symbols-*.tar.gz
 
 # The container has no .NET and does not run systemd, so the test runs the unit's command directly, with the unit's user and environment.
 podman run --rm --interactive --network none --volume "$PWD/packages:/packages:ro" tests-debian bash -eux << 'END'
@@ -14,12 +17,15 @@ lockservice health
 kill $!
 wait $!
 
-# The single-file executable must contain the XML documentation of all assemblies, which the OpenAPI document is built from.
-LockService__Store=memory /packages/lockservice-linux-* &
+# The release's archive, with the embedded store.
+sh /packages/install.sh --prefix /opt/own lockservice
+/opt/own/bin/lockservice &
 curl -fs --retry 300 --retry-delay 1 --retry-all-errors -o /dev/null localhost:8080/readyz
 curl -fsS -o /dev/null localhost:8080/openapi.json
 kill $!
 wait $!
+rm /opt/own/lib/lockservice/libe_sqlite3.so
+/opt/own/bin/lockservice 2>&1 | grep "needs SQLite's library"
 
 echo LockService__MaxWaiters=5 >> /etc/lockservice/environment
 dpkg --install /packages/lockservice_*.deb

@@ -30,7 +30,7 @@ END
   eventually kubectl get "${kind,,}s"
 done
 
-dotnet "$SERVICE" new-key admin > key
+"$SERVICE" new-key admin > key
 sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
 ln -s "$REPOSITORY/deploy" deploy
 eval "$(example Kubernetes)"

@@ -10,7 +10,7 @@ else
 #!/bin/sh
 [ "\$1 \$2 \$3 \$4" = "run --project $PWD/src/LockService.Api --" ] || exit 99
 shift 4
-exec "$(command -v dotnet)" "$SERVICE" "\$@"
+exec "$SERVICE" "\$@"
 END
   chmod +x bin/dotnet
   PATH=$PWD/bin:$PATH

@@ -35,7 +35,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     public async Task Fault_suite_detects_every_selected_mutant()
     {
         var missed = new List<string>();
-        using var build = new MutantBuild(ServiceProcess.BuiltAssembly);
+        using var build = new MutantBuild(ServiceProcess.JitExecutable);
         foreach (Mutant mutant in Wanted())
         {
             string assembly = await build.BuildAsync(mutant);

@@ -16,7 +16,7 @@ internal sealed class MutantBuild : IDisposable
     private readonly DirectoryInfo _copy = Directory.CreateTempSubdirectory("lockservice-mutants-");
     private readonly string _program;
 
-    /// <param name="program">The path of the main assembly of the program that is to run with the mutants.</param>
+    /// <param name="program">The path of the program that is to run with the mutants. It must not be a native build.</param>
     internal MutantBuild(string program)
     {
         _program = Inside($"program/{Path.GetFileName(program)}");
@@ -27,7 +27,7 @@ internal sealed class MutantBuild : IDisposable
     }
 
     /// <summary>Applies the mutant's edits, compiles them into the copy of the program, and reverts the edits.</summary>
-    /// <returns>The path of the copied program's main assembly. The next call overwrites that copy with the next mutant.</returns>
+    /// <returns>The path of the copied program. The next call overwrites that copy with the next mutant.</returns>
     /// <exception cref="InvalidOperationException">The mutant no longer matches the sources, or does not compile.</exception>
     internal async Task<string> BuildAsync(SourcePatch mutant)
     {

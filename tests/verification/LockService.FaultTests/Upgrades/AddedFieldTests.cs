@@ -41,7 +41,7 @@ public sealed class AddedFieldTests
     [Trait("Category", "Integration")]
     public async Task Field_of_a_newer_build_survives_rewrites_by_this_build_and_a_rollback()
     {
-        using var build = new MutantBuild(ServiceProcess.BuiltAssembly);
+        using var build = new MutantBuild(ServiceProcess.JitExecutable);
         string nextRelease = await build.BuildAsync(s_nextRelease);
         await using TestServer store = await TestServer.StartInMemoryAsync();
         await using var oldInstance = new Instance(0, ServiceProcess.BuiltAssembly, [store.Port]);
