@@ -53,7 +53,7 @@ public sealed class UnreadResponseTests
     [Trait("Category", "Integration")]
     public async Task Many_concurrent_large_lists_do_not_exhaust_memory()
     {
-        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
+        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=10000000"], []);
         for (int i = 0; i < 8; i++)
         {
             (

@@ -141,7 +141,7 @@ public sealed class CheckCommandTests : IDisposable
     {
         Says(
             await CheckAsync(
-                ["DOTNET_GCHeapHardLimit=0x10000000", "prlimit", "--nofile=1000"],
+                ["DOTNET_GCHeapHardLimit=10000000", "prlimit", "--nofile=1000"],
                 $"DataDirectory={_directory}/data",
                 "EmbeddedMaxMegabytes=384"
             ),
@@ -157,7 +157,7 @@ public sealed class CheckCommandTests : IDisposable
     [Fact]
     public async Task Default_size_of_the_embedded_store_follows_the_heap_limit() =>
         Says(
-            await CheckAsync(["DOTNET_GCHeapHardLimit=0x10000000"], $"DataDirectory={_directory}/data"),
+            await CheckAsync(["DOTNET_GCHeapHardLimit=10000000"], $"DataDirectory={_directory}/data"),
             0,
             "ok .* heap limit is 256 MiB, and the embedded store may use 85 MiB"
         );

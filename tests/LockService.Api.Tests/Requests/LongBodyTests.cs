@@ -47,7 +47,7 @@ public sealed class LongBodyTests
     [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
     public async Task Data_pipelined_behind_a_waiting_request_is_not_buffered()
     {
-        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
+        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=10000000"], []);
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
         byte[] request = Encoding.ASCII.GetBytes(
             "POST /v1/locks/a/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{\"waitMs\":600000}"
