@@ -13,8 +13,7 @@ COPY . .
 # The service does not read the deps.json file. It lists the compiled-in packages for SBOM generators and vulnerability scanners.
 RUN --mount=type=cache,target=/root/.nuget/packages,sharing=locked \
     if [ "$TARGETARCH" = arm64 ]; then machine=aarch64; else machine=x86_64; fi \
-    && dotnet publish src/LockService.Api --arch "$TARGETARCH" --output /publish --disable-build-servers \
-        -p:ObjCopyName="$machine-linux-gnu-objcopy" \
+    && dotnet publish src/LockService.Api --arch "$TARGETARCH" --output /publish -p:ObjCopyName="$machine-linux-gnu-objcopy" \
     && install -D /publish/LockService.Api /app/lockservice \
     && install -m 644 /publish/libe_sqlite3.so artifacts/bin/LockService.Api/*/LockService.Api.deps.json /app
 # The embedded store's data directory is created here because the final image has no shell. It is nested in /state because COPY preserves

@@ -55,11 +55,11 @@ build() {
   fi
 }
 
-# run_dotnet COMMAND PROJECT OPTION...: builds in a directory and in processes of its own, so that it can run beside other builds.
+# run_dotnet COMMAND PROJECT OPTION...: builds in a directory of its own, so that it can run beside other builds.
 run_dotnet() (
   verb=$1 project=$2
   shift 2
-  dotnet "$verb" "$repository/src/$project" -p:ArtifactsPath="$builds" --nologo --verbosity quiet --disable-build-servers "$@"
+  dotnet "$verb" "$repository/src/$project" -p:ArtifactsPath="$builds" --nologo --verbosity quiet -nodeReuse:false "$@"
 )
 
 # is_native PLATFORM
