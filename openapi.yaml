@@ -239,7 +239,7 @@ paths:
       tags:
         - Queues
       summary: Enqueue messages
-      description: 'Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`.'
+      description: 'Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`. A W3C `traceparent` header is kept with the messages, and returned with each delivery.'
       operationId: enqueueMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -266,6 +266,7 @@ paths:
                 $ref: '#/components/schemas/EnqueueReply'
               example:
                 messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
+                duplicate: false
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -293,7 +294,7 @@ paths:
       tags:
         - Queues
       summary: Dequeue messages
-      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered again. The response has fewer than `max` messages if their bodies exceed 4 MiB.'
+      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position after the queue''s backoff. It is then delivered alone, in case it crashed its consumer. The response also has fewer than `max` messages if their bodies exceed 4 MiB.'
       operationId: dequeueMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -1289,7 +1290,7 @@ paths:
       tags:
         - Queues
       summary: Return messages to the queue (nack)
-      description: 'Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue''s backoff. Messages that have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in the same way as for ack.'
+      description: 'By default the delivery has `failed`: each message returns to its original queue position after `delayMs` or the queue''s backoff, or becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.'
       operationId: nackMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -1302,8 +1303,8 @@ paths:
             example:
               leaseIds:
                 - YOUR_LEASE_ID
-              delayMs: 5000
-              reason: no such address
+              outcome: failed
+              reason: mail server is down
         required: true
       responses:
         '200':
@@ -1581,7 +1582,7 @@ paths:
                     enqueuedAt: '2026-01-31T09:15:00.000Z'
                     deliveries:
                       - at: '2026-01-31T09:16:00.000Z'
-                        ended: nacked
+                        ended: rejected
                         owner: mailer-2
                         reason: no such address
                 next: null
@@ -1629,7 +1630,7 @@ paths:
                 enqueuedAt: '2026-01-31T09:15:00.000Z'
                 deliveries:
                   - at: '2026-01-31T09:16:00.000Z'
-                    ended: nacked
+                    ended: rejected
                     owner: mailer-2
                     reason: no such address
         '400':
@@ -1687,7 +1688,7 @@ paths:
                 enqueuedAt: '2026-01-31T09:15:00.000Z'
                 deliveries:
                   - at: '2026-01-31T09:16:00.000Z'
-                    ended: nacked
+                    ended: rejected
                     owner: mailer-2
                     reason: no such address
         '204':
@@ -4072,6 +4073,7 @@ paths:
                     value: 9
                     previous: 10
                   - messageId: 5c1e0f7a9b3d2846-7e3a91c4-5-0000000001
+                    duplicate: false
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4824,10 +4826,12 @@ components:
     DeliveryEnd:
       enum:
         - leased
-        - nacked
+        - failed
+        - released
+        - rejected
         - expired
       type: string
-      description: 'The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.'
+      description: 'How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.'
     DeliveryReply:
       required:
         - at
@@ -4839,7 +4843,7 @@ components:
           description: 'When the message was delivered (wall-clock time, for display).'
           format: date-time
         ended:
-          description: 'The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.'
+          description: 'How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.'
           $ref: '#/components/schemas/DeliveryEnd'
         owner:
           type: string
@@ -4888,7 +4892,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again. Default: 30000.'
+          description: 'How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again after the queue''s backoff. All leases of a response start together, so allow for the whole batch. Default: 30000.'
           format: int64
         owner:
           maxLength: 200
@@ -5035,6 +5039,14 @@ components:
           items:
             type: string
           description: 'The messages'' ids, in request order. Present if the request had `messages`.'
+        duplicate:
+          type: boolean
+          description: 'Whether the message was dropped because of its `deduplicationKey`, in which case the id is the original''s. Present with `messageId`.'
+        duplicates:
+          type: array
+          items:
+            type: boolean
+          description: 'Whether each message was dropped as a duplicate, in request order. Present with `messageIds`.'
       description: The ids of the enqueued messages.
     EnqueueRequest:
       type: object
@@ -5999,7 +6011,7 @@ components:
           format: int32
         deliveryCount:
           type: integer
-          description: 'The number of times that the message has been delivered, including this delivery.'
+          description: 'The number of times that the message has been delivered, including this delivery but not released ones.'
           format: int32
         enqueuedAt:
           type: string
@@ -6009,7 +6021,20 @@ components:
           type: integer
           description: 'How long the message is hidden from other consumers (the visibility timeout), in milliseconds.'
           format: int64
+        groupId:
+          type: string
+          description: The message group. Omitted if the message has none.
+        traceparent:
+          type: string
+          description: The W3C `traceparent` header of the enqueue. Omitted if that request had no valid one.
       description: A leased message.
+    NackOutcome:
+      enum:
+        - failed
+        - released
+        - rejected
+      type: string
+      description: 'Why a consumer returns a message: `failed`, `released` or `rejected`. The meanings follow AMQP 1.0.'
     NackReply:
       required:
         - lost
@@ -6041,20 +6066,24 @@ components:
             pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids returned by dequeue.
+        outcome:
+          oneOf:
+            - type: 'null'
+            - $ref: '#/components/schemas/NackOutcome'
+          description: '`failed` counts the delivery towards `maxDeliveries`, and retries the message after a backoff. `released` returns the message without counting the delivery. `rejected` makes the message a dead letter at once. Default: failed.'
         delayMs:
           maximum: 604800000
           minimum: 0
           type:
             - 'null'
             - integer
-          description: 'How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue''s backoff applies.'
+          description: 'How long to delay the next delivery, in milliseconds. If omitted, a failed message waits for the queue''s backoff, and a released message is ready immediately. Ignored for a message that becomes a dead letter.'
           format: int64
         reason:
-          maxLength: 1000
           type:
             - 'null'
             - string
-          description: 'Why processing failed. The reason is stored in each message''s delivery history, which dead letters keep.'
+          description: 'Why the messages were not processed, such as a stack trace. It is stored in each message''s delivery history, which dead letters keep. A reason of more than 1,000 characters is shortened to its beginning and its end.'
       additionalProperties: false
       description: A request to return messages that could not be processed (a negative acknowledgement).
     NameTakenProblem:
@@ -6616,7 +6645,7 @@ components:
           format: int32
         deliveryCount:
           type: integer
-          description: The number of times that the message has been delivered.
+          description: 'The number of times that the message has been delivered, not counting released deliveries.'
           format: int32
         enqueuedAt:
           type: string
@@ -6685,7 +6714,7 @@ components:
           format: int64
         deadLettered:
           type: integer
-          description: 'The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.'
+          description: 'The number of dead letters: messages that were rejected or reached `maxDeliveries`.'
           format: int64
         oldestAgeMs:
           type:
@@ -6721,7 +6750,7 @@ components:
           format: int64
         backoffMs:
           type: integer
-          description: 'How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.'
+          description: 'The delay after a message''s first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter shortens it by up to half.'
           format: int64
         maxBackoffMs:
           type: integer
@@ -7247,7 +7276,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery. 0 means no delay. A message whose lease has expired is not delayed. Default: 1000.'
+          description: 'The delay after a message''s first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter shortens it by up to half. 0 means no delay. Default: 1000.'
           format: int64
         maxBackoffMs:
           maximum: 604800000

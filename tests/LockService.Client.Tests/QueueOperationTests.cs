@@ -47,7 +47,7 @@ public sealed class QueueOperationTests(ServiceFixture service) : IClassFixture<
 
         DeliveryReply delivery = Assert.Single(dead.Deliveries);
         Assert.Equal(
-            (id, DeliveryEnd.Nacked, "No such address.", new LockServiceOptions().Owner),
+            (id, DeliveryEnd.Failed, "No such address.", new LockServiceOptions().Owner),
             (dead.MessageId, delivery.Ended, delivery.Reason, delivery.Owner)
         );
         Assert.Equal(

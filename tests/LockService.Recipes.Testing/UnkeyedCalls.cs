@@ -30,14 +30,17 @@ internal static class UnkeyedCalls
         CancellationToken cancellationToken
     ) => queues.EnqueueAsync(name, bodies, null, cancellationToken);
 
-    /// <summary>Enqueues messages that have only a body.</summary>
+    /// <summary>Enqueues messages that have only a body, and returns their ids.</summary>
     internal static Task<IReadOnlyList<string>> EnqueueAsync(
         this QueueRecipe queues,
         string name,
         IReadOnlyList<ReadOnlyMemory<byte>> bodies,
         KeyedRequest? key,
         CancellationToken cancellationToken
-    ) => queues.EnqueueAsync(name, [.. bodies.Select(body => new NewMessage(body))], key, cancellationToken);
+    ) => queues.EnqueueAsync(name, [.. bodies.Select(body => new NewMessage(body))], key, cancellationToken).IdsAsync();
+
+    internal static async Task<IReadOnlyList<string>> IdsAsync(this Task<IReadOnlyList<EnqueueResult>> enqueue) =>
+        [.. (await enqueue).Select(result => result.MessageId)];
 
     internal static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(
         this QueueRecipe queues,

@@ -8,7 +8,8 @@ namespace LockService.Testing;
 /// </summary>
 /// <remarks>
 /// Callers also report operations with an unknown outcome. Such an enqueue may have added its message once, such a dequeue may have leased
-/// any messages, and such an ack, nack or extension may take effect at any later time.
+/// any messages, and such an ack, nack or extension may take effect at any later time. A rejection ends the deliveries of a message as an
+/// acknowledgement does, so callers record it as one and set <see cref="Delivery.IsRejection"/>.
 /// </remarks>
 public sealed class QueueChecker(TimeProvider clock)
 {
@@ -32,6 +33,9 @@ public sealed class QueueChecker(TimeProvider clock)
 
     /// <summary>The number of successful acknowledgements.</summary>
     public int Acknowledgements => _deliveries.Count(delivery => delivery.AcknowledgedAt is not null);
+
+    /// <summary>The number of dead letters in the drained queue. Only rejections may cause them.</summary>
+    public long DeadLetters { get; set; }
 
     /// <summary>Records an enqueue that succeeded or has an unknown outcome.</summary>
     /// <param name="producer">
@@ -121,6 +125,13 @@ public sealed class QueueChecker(TimeProvider clock)
             CheckMessage(message.Key, [.. message], violations);
         }
 
+        int rejected = _deliveries.Count(delivery => delivery is { IsRejection: true, AcknowledgedAt: not null });
+        int doubtful = _deliveries.Count(delivery => delivery is { IsRejection: true, IsDoubtful: true });
+        if (DeadLetters < rejected || DeadLetters > rejected + doubtful)
+        {
+            violations.Add($"{DeadLetters} dead letters after {rejected} to {rejected + doubtful} rejections");
+        }
+
         CheckOrder(enqueues, deliveries, violations);
         foreach (
             IGrouping<string, Enqueue> group in enqueues
@@ -157,7 +168,7 @@ public sealed class QueueChecker(TimeProvider clock)
 
         violations.AddRange(deliveries.Where(delivery => delivery.WasLostEarly).Select(_ => $"lost before its lease had ended: {body}"));
         // Sort by delivery count, not by arrival time: a delayed response can arrive after its lease has expired and the message was
-        // redelivered.
+        // redelivered. Deliveries with the same count stay in arrival order, because a consumer must receive a message to release it.
         Delivery[] inOrder = [.. deliveries.OrderBy(delivery => delivery.DeliveryCount)];
         for (int i = 1; i < inOrder.Length; i++)
         {
@@ -169,8 +180,8 @@ public sealed class QueueChecker(TimeProvider clock)
         }
 
         if (
-            deliveries.Length > deliveries.Max(delivery => delivery.DeliveryCount)
-            || deliveries.Select(delivery => delivery.DeliveryCount).Distinct().Count() < deliveries.Length
+            inOrder[0].DeliveryCount < 1
+            || inOrder.Zip(inOrder.Skip(1)).Any(pair => pair.First.DeliveryCount == pair.Second.DeliveryCount && !pair.First.MayBeReleased)
         )
         {
             violations.Add($"delivery counts {string.Join(',', deliveries.Select(delivery => delivery.DeliveryCount))}: {body}");
@@ -305,6 +316,12 @@ public sealed class QueueChecker(TimeProvider clock)
 
         /// <summary>Whether an acknowledgement was sent and its outcome is unknown.</summary>
         public bool IsDoubtful { get; set; }
+
+        /// <summary>Whether a release succeeded or has an unknown outcome. Only then may the next delivery have the same count.</summary>
+        public bool MayBeReleased { get; set; }
+
+        /// <summary>Whether the consumer sent a rejection instead of an acknowledgement.</summary>
+        public bool IsRejection { get; set; }
     }
 
     private sealed record Enqueue(int Index, int Producer, int Priority, string Body, bool IsCertain, string? Group);

@@ -95,7 +95,7 @@ export interface paths {
         put?: never;
         /**
          * Enqueue messages
-         * @description Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`.
+         * @description Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`. A W3C `traceparent` header is kept with the messages, and returned with each delivery.
          */
         post: operations["enqueueMessages"];
         delete?: never;
@@ -115,7 +115,7 @@ export interface paths {
         put?: never;
         /**
          * Dequeue messages
-         * @description Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered again. The response has fewer than `max` messages if their bodies exceed 4 MiB.
+         * @description Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position after the queue's backoff. It is then delivered alone, in case it crashed its consumer. The response also has fewer than `max` messages if their bodies exceed 4 MiB.
          */
         post: operations["dequeueMessages"];
         delete?: never;
@@ -455,7 +455,7 @@ export interface paths {
         put?: never;
         /**
          * Return messages to the queue (nack)
-         * @description Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue's backoff. Messages that have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in the same way as for ack.
+         * @description By default the delivery has `failed`: each message returns to its original queue position after `delayMs` or the queue's backoff, or becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.
          */
         post: operations["nackMessages"];
         delete?: never;
@@ -1736,10 +1736,10 @@ export interface components {
             key: string;
         };
         /**
-         * @description The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.
+         * @description How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.
          * @enum {string}
          */
-        DeliveryEnd: "leased" | "nacked" | "expired";
+        DeliveryEnd: "leased" | "failed" | "released" | "rejected" | "expired";
         /** @description One delivery in a message's history. */
         DeliveryReply: {
             /**
@@ -1747,7 +1747,7 @@ export interface components {
              * @description When the message was delivered (wall-clock time, for display).
              */
             at: string;
-            /** @description The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`. */
+            /** @description How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`. */
             ended: components["schemas"]["DeliveryEnd"];
             /** @description The `owner` of the consumer that received the message. */
             owner?: string;
@@ -1775,7 +1775,7 @@ export interface components {
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again. Default: 30000.
+             * @description How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again after the queue's backoff. All leases of a response start together, so allow for the whole batch. Default: 30000.
              */
             leaseMs?: null | number;
             /** @description A label for the consumer, shown in each message's delivery history. It is not used for authentication. Defaults to the client's IP address. */
@@ -1834,6 +1834,10 @@ export interface components {
             messageId?: string;
             /** @description The messages' ids, in request order. Present if the request had `messages`. */
             messageIds?: string[];
+            /** @description Whether the message was dropped because of its `deduplicationKey`, in which case the id is the original's. Present with `messageId`. */
+            duplicate?: boolean;
+            /** @description Whether each message was dropped as a duplicate, in request order. Present with `messageIds`. */
+            duplicates?: boolean[];
         };
         /** @description A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field). */
         EnqueueRequest: {
@@ -2409,7 +2413,7 @@ export interface components {
             priority: number;
             /**
              * Format: int32
-             * @description The number of times that the message has been delivered, including this delivery.
+             * @description The number of times that the message has been delivered, including this delivery but not released ones.
              */
             deliveryCount: number;
             /**
@@ -2422,7 +2426,16 @@ export interface components {
              * @description How long the message is hidden from other consumers (the visibility timeout), in milliseconds.
              */
             leaseMs: number;
+            /** @description The message group. Omitted if the message has none. */
+            groupId?: string;
+            /** @description The W3C `traceparent` header of the enqueue. Omitted if that request had no valid one. */
+            traceparent?: string;
         };
+        /**
+         * @description Why a consumer returns a message: `failed`, `released` or `rejected`. The meanings follow AMQP 1.0.
+         * @enum {string}
+         */
+        NackOutcome: "failed" | "released" | "rejected";
         /** @description The result of returning messages to the queue. */
         NackReply: {
             /**
@@ -2437,12 +2450,14 @@ export interface components {
         NackRequest: {
             /** @description The lease ids returned by dequeue. */
             leaseIds: string[];
+            /** @description `failed` counts the delivery towards `maxDeliveries`, and retries the message after a backoff. `released` returns the message without counting the delivery. `rejected` makes the message a dead letter at once. Default: failed. */
+            outcome?: null | components["schemas"]["NackOutcome"];
             /**
              * Format: int64
-             * @description How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue's backoff applies.
+             * @description How long to delay the next delivery, in milliseconds. If omitted, a failed message waits for the queue's backoff, and a released message is ready immediately. Ignored for a message that becomes a dead letter.
              */
             delayMs?: null | number;
-            /** @description Why processing failed. The reason is stored in each message's delivery history, which dead letters keep. */
+            /** @description Why the messages were not processed, such as a stack trace. It is stored in each message's delivery history, which dead letters keep. A reason of more than 1,000 characters is shortened to its beginning and its end. */
             reason?: null | string;
         };
         /** @description The name is used by another principal. */
@@ -2777,7 +2792,7 @@ export interface components {
             priority: number;
             /**
              * Format: int32
-             * @description The number of times that the message has been delivered.
+             * @description The number of times that the message has been delivered, not counting released deliveries.
              */
             deliveryCount: number;
             /**
@@ -2823,7 +2838,7 @@ export interface components {
             leased: number;
             /**
              * Format: int64
-             * @description The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.
+             * @description The number of dead letters: messages that were rejected or reached `maxDeliveries`.
              */
             deadLettered: number;
             /**
@@ -2850,7 +2865,7 @@ export interface components {
             maxDeliveries: number;
             /**
              * Format: int64
-             * @description How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
+             * @description The delay after a message's first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter shortens it by up to half.
              */
             backoffMs: number;
             /**
@@ -3143,7 +3158,7 @@ export interface components {
             maxDeliveries?: null | number;
             /**
              * Format: int64
-             * @description How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery. 0 means no delay. A message whose lease has expired is not delayed. Default: 1000.
+             * @description The delay after a message's first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter shortens it by up to half. 0 means no delay. Default: 1000.
              */
             backoffMs?: null | number;
             /**
@@ -4262,7 +4277,8 @@ export interface operations {
                 content: {
                     /**
                      * @example {
-                     *       "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42"
+                     *       "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42",
+                     *       "duplicate": false
                      *     }
                      */
                     "application/json": components["schemas"]["EnqueueReply"];
@@ -5466,8 +5482,8 @@ export interface operations {
                  *       "leaseIds": [
                  *         "YOUR_LEASE_ID"
                  *       ],
-                 *       "delayMs": 5000,
-                 *       "reason": "no such address"
+                 *       "outcome": "failed",
+                 *       "reason": "mail server is down"
                  *     }
                  */
                 "application/json": components["schemas"]["NackRequest"];
@@ -5776,7 +5792,7 @@ export interface operations {
                      *           "deliveries": [
                      *             {
                      *               "at": "2026-01-31T09:16:00.000Z",
-                     *               "ended": "nacked",
+                     *               "ended": "rejected",
                      *               "owner": "mailer-2",
                      *               "reason": "no such address"
                      *             }
@@ -5841,7 +5857,7 @@ export interface operations {
                      *       "deliveries": [
                      *         {
                      *           "at": "2026-01-31T09:16:00.000Z",
-                     *           "ended": "nacked",
+                     *           "ended": "rejected",
                      *           "owner": "mailer-2",
                      *           "reason": "no such address"
                      *         }
@@ -5964,7 +5980,7 @@ export interface operations {
                      *       "deliveries": [
                      *         {
                      *           "at": "2026-01-31T09:16:00.000Z",
-                     *           "ended": "nacked",
+                     *           "ended": "rejected",
                      *           "owner": "mailer-2",
                      *           "reason": "no such address"
                      *         }
@@ -8543,7 +8559,8 @@ export interface operations {
                      *           "previous": 10
                      *         },
                      *         {
-                     *           "messageId": "5c1e0f7a9b3d2846-7e3a91c4-5-0000000001"
+                     *           "messageId": "5c1e0f7a9b3d2846-7e3a91c4-5-0000000001",
+                     *           "duplicate": false
                      *         }
                      *       ]
                      *     }

@@ -75,7 +75,7 @@ export const MESSAGE: Fields<"NewMessage"> = {
   groupId: "string",
 };
 export const DEQUEUE: Fields<"DequeueRequest"> = { max: "integer", waitMs: "number", leaseMs: "integer", owner: "string" };
-export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { delayMs: "integer", reason: "string" };
+export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { outcome: "string", delayMs: "integer", reason: "string" };
 export const MESSAGE_CHANGE: Fields<"ChangeMessageRequest"> = { delayMs: "integer", priority: "integer" };
 export const REDRIVE: Fields<"RedriveRequest", "reason"> = { messageIds: "array", reason: "string" };
 export const QUEUE: Fields<"SetQueueRequest"> = {

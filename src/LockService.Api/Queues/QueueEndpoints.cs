@@ -183,26 +183,29 @@ internal static class QueueEndpoints
     /// <summary>Enqueue messages</summary>
     /// <remarks>
     /// Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with
-    /// `queue-full` if the queue would exceed its `maxLength`.
+    /// `queue-full` if the queue would exceed its `maxLength`. A W3C `traceparent` header is kept with the messages, and returned with each
+    /// delivery.
     /// </remarks>
     private static async Task<Created<EnqueueReply>> EnqueueAsync(
         Command<EnqueueRequest> command,
         QueueRecipe queues,
+        HttpContext context,
         CancellationToken cancellationToken
     )
     {
         EnqueueRequest request = command.Body;
-        Recipes.Queues.NewMessage[] messages = [.. request.All.Select(message => message.ToRecipe())];
-        IReadOnlyList<string> ids = await queues.EnqueueAsync(command.Name, messages, command.Key, cancellationToken);
-        return TypedResults.Created((string?)null, request.ToReply(ids));
+        Recipes.Queues.NewMessage[] messages = request.ToRecipe(QueueTranslation.TraceparentOf(context));
+        IReadOnlyList<EnqueueResult> results = await queues.EnqueueAsync(command.Name, messages, command.Key, cancellationToken);
+        return TypedResults.Created((string?)null, request.ToReply(results));
     }
 
     /// <summary>Dequeue messages</summary>
     /// <remarks>
     /// Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and
     /// then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it.
-    /// A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered
-    /// again. The response has fewer than `max` messages if their bodies exceed 4 MiB.
+    /// A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position after the
+    /// queue's backoff. It is then delivered alone, in case it crashed its consumer. The response also has fewer than `max` messages if
+    /// their bodies exceed 4 MiB.
     /// </remarks>
     private static async Task<Ok<DequeueReply>> DequeueAsync(
         Command<DequeueRequest> command,
@@ -248,9 +251,9 @@ internal static class QueueEndpoints
 
     /// <summary>Return messages to the queue (nack)</summary>
     /// <remarks>
-    /// Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue's backoff. Messages that
-    /// have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in
-    /// the same way as for ack.
+    /// By default the delivery has `failed`: each message returns to its original queue position after `delayMs` or the queue's backoff, or
+    /// becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to
+    /// `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.
     /// </remarks>
     private static async Task<Results<Ok<NackReply>, LeaseLost>> NackAsync(
         Command<NackRequest> command,
@@ -260,7 +263,14 @@ internal static class QueueEndpoints
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await queues.NackAsync(command.Name, leases, delay, cancellationToken, command.Body.Reason);
+        IReadOnlyList<string> lost = await queues.NackAsync(
+            command.Name,
+            leases,
+            delay,
+            cancellationToken,
+            command.Body.Reason,
+            command.Body.Outcome.ToRecipe()
+        );
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new NackReply(leases.Length - lost.Count, lost));

@@ -16,7 +16,7 @@ internal static class QueueExamples
 
     private const string DeadMessage = $$"""
         { "messageId": "{{Message}}", "state": "dead", "body": { "to": "ann@example.com" }, "priority": 5, "deliveryCount": 5, "enqueuedAt": "2026-01-31T09:15:00.000Z",
-          "deliveries": [{ "at": "2026-01-31T09:16:00.000Z", "ended": "nacked", "owner": "mailer-2", "reason": "no such address" }] }
+          "deliveries": [{ "at": "2026-01-31T09:16:00.000Z", "ended": "rejected", "owner": "mailer-2", "reason": "no such address" }] }
         """;
 
     internal static readonly Examples All = new("emails")
@@ -26,7 +26,8 @@ internal static class QueueExamples
             ["enqueueMessages"] = """{ "body": { "to": "ann@example.com" }, "priority": 5 }""",
             ["dequeueMessages"] = """{ "max": 1, "waitMs": 0, "leaseMs": 600000, "owner": "mailer-2" }""",
             ["ackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"] }""",
-            ["nackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "delayMs": 5000, "reason": "no such address" }""",
+            ["nackMessages"] =
+                $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "outcome": "failed", "reason": "mail server is down" }""",
             ["setQueue"] = """{ "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000 }""",
             ["redriveMessages"] = $$"""{ "messageIds": ["{{Message}}"] }""",
             ["purgeMessages"] = """{ "state": "dead" }""",
@@ -35,7 +36,7 @@ internal static class QueueExamples
         },
         Replies = new Dictionary<string, string>
         {
-            ["enqueueMessages"] = $$"""{ "messageId": "{{Message}}" }""",
+            ["enqueueMessages"] = $$"""{ "messageId": "{{Message}}", "duplicate": false }""",
             ["dequeueMessages"] = $$"""
                 { "messages": [{ "messageId": "{{Message}}", "leaseId": "{{Delivery}}", "body": { "to": "ann@example.com" }, "priority": 5, "deliveryCount": 1,
                   "enqueuedAt": "2026-01-31T09:15:00.000Z", "leaseMs": 600000 }] }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Responses;
@@ -11,7 +12,16 @@ namespace LockService.Api.Queues;
 /// <summary>Maps between the recipes' queue types and the API's request and response types.</summary>
 internal static class QueueTranslation
 {
-    internal static Recipes.Queues.NewMessage ToRecipe(this Contracts.Queues.NewMessage message) =>
+    /// <summary>The request's <c>traceparent</c> header in version 00; null if it is missing or invalid.</summary>
+    internal static string? TraceparentOf(HttpContext context) =>
+        ActivityContext.TryParse(context.Request.Headers.TraceParent, null, out ActivityContext parent)
+            ? $"00-{parent.TraceId}-{parent.SpanId}-{(int)parent.TraceFlags:x2}"
+            : null;
+
+    internal static Recipes.Queues.NewMessage[] ToRecipe(this EnqueueRequest request, string? traceparent) =>
+        [.. request.All.Select(message => message.ToRecipe(traceparent))];
+
+    private static Recipes.Queues.NewMessage ToRecipe(this Contracts.Queues.NewMessage message, string? traceparent) =>
         new(message.Body.Utf8)
         {
             Priority = (int)message.Priority,
@@ -19,11 +29,25 @@ internal static class QueueTranslation
             TimeToLive = message.TtlMs is { } ttl ? TimeSpan.FromMilliseconds(ttl) : null,
             DeduplicationKey = message.DeduplicationKey,
             GroupId = message.GroupId,
+            Traceparent = traceparent,
         };
 
     /// <summary>Returns one id for a single message, or a list of ids for a batch.</summary>
-    internal static EnqueueReply ToReply(this EnqueueRequest request, IReadOnlyList<string> ids) =>
-        request.Messages is null ? new EnqueueReply(ids[0]) : new EnqueueReply(MessageIds: ids);
+    internal static EnqueueReply ToReply(this EnqueueRequest request, IReadOnlyList<EnqueueResult> results) =>
+        request.Messages is null
+            ? new EnqueueReply(results[0].MessageId, Duplicate: results[0].IsDuplicate)
+            : new EnqueueReply(
+                MessageIds: [.. results.Select(result => result.MessageId)],
+                Duplicates: [.. results.Select(result => result.IsDuplicate)]
+            );
+
+    internal static Recipes.Queues.DeliveryEnd ToRecipe(this NackOutcome outcome) =>
+        outcome switch
+        {
+            NackOutcome.Released => Recipes.Queues.DeliveryEnd.Released,
+            NackOutcome.Rejected => Recipes.Queues.DeliveryEnd.Rejected,
+            _ => Recipes.Queues.DeliveryEnd.Failed,
+        };
 
     internal static QueueSettings ToRecipe(this SetQueueRequest request) =>
         new()
@@ -102,6 +126,8 @@ internal static class QueueTranslation
             message.Priority,
             message.DeliveryCount,
             message.EnqueuedAt,
-            message.Lease.ToMilliseconds()
+            message.Lease.ToMilliseconds(),
+            message.GroupId,
+            message.Traceparent
         );
 }

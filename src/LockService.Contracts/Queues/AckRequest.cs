@@ -1,4 +1,7 @@
+using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
+using LockService.Contracts.Json;
 using LockService.Contracts.Validation;
 
 namespace LockService.Contracts.Queues;
@@ -17,23 +20,44 @@ public sealed record AckRequest
 /// <summary>A request to return messages that could not be processed (a negative acknowledgement).</summary>
 public sealed record NackRequest
 {
-    /// <summary>The maximum length of a reason, in characters.</summary>
-    public const int MaxReasonLength = 1_000;
-
     /// <summary>The lease ids returned by dequeue.</summary>
     [Required, ItemCount(1, AckRequest.MaxLeases), LeaseId(IsForMessage = true)]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
     /// <summary>
-    /// How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue's backoff
-    /// applies.
+    /// `failed` counts the delivery towards `maxDeliveries`, and retries the message after a backoff. `released` returns the message without
+    /// counting the delivery. `rejected` makes the message a dead letter at once.
+    /// </summary>
+    [DefaultValue("failed")]
+    public NackOutcome Outcome { get; set; }
+
+    /// <summary>
+    /// How long to delay the next delivery, in milliseconds. If omitted, a failed message waits for the queue's backoff, and a released
+    /// message is ready immediately. Ignored for a message that becomes a dead letter.
     /// </summary>
     [Range(0, NewMessage.MaxDelayMs)]
     public long? DelayMs { get; set; }
 
-    /// <summary>Why processing failed. The reason is stored in each message's delivery history, which dead letters keep.</summary>
-    [Text(MaxReasonLength, Multiline = true)]
+    /// <summary>
+    /// Why the messages were not processed, such as a stack trace. It is stored in each message's delivery history, which dead letters keep.
+    /// A reason of more than 1,000 characters is shortened to its beginning and its end.
+    /// </summary>
+    [JsonConverter(typeof(LenientStringConverter))]
     public string? Reason { get; set; }
+}
+
+/// <summary>Why a consumer returns a message: `failed`, `released` or `rejected`. The meanings follow AMQP 1.0.</summary>
+[JsonConverter(typeof(WordConverter<NackOutcome>))]
+public enum NackOutcome
+{
+    /// <summary>Processing failed, but a retry may succeed. The delivery counts, and the queue's backoff applies.</summary>
+    Failed,
+
+    /// <summary>The consumer has not tried the message. The delivery does not count.</summary>
+    Released,
+
+    /// <summary>The message can never be processed. It becomes a dead letter at once.</summary>
+    Rejected,
 }
 
 /// <summary>A request to extend the leases (visibility timeouts) of messages.</summary>

@@ -14,9 +14,11 @@ public sealed record DequeueReply([property: Required] IReadOnlyList<MessageRepl
 /// </param>
 /// <param name="Body">The body, exactly as it was enqueued.</param>
 /// <param name="Priority">The message's priority, from 0 (lowest) to 9 (highest).</param>
-/// <param name="DeliveryCount">The number of times that the message has been delivered, including this delivery.</param>
+/// <param name="DeliveryCount">The number of times that the message has been delivered, including this delivery but not released ones.</param>
 /// <param name="EnqueuedAt">When the message was enqueued (wall-clock time, for display).</param>
 /// <param name="LeaseMs">How long the message is hidden from other consumers (the visibility timeout), in milliseconds.</param>
+/// <param name="GroupId">The message group. Omitted if the message has none.</param>
+/// <param name="Traceparent">The W3C `traceparent` header of the enqueue. Omitted if that request had no valid one.</param>
 public sealed record MessageReply(
     [property: Required] string MessageId,
     [property: Required] string LeaseId,
@@ -24,5 +26,7 @@ public sealed record MessageReply(
     [property: Required] int Priority,
     [property: Required] int DeliveryCount,
     [property: Required] DateTimeOffset EnqueuedAt,
-    [property: Required] long LeaseMs
+    [property: Required] long LeaseMs,
+    string? GroupId = null,
+    string? Traceparent = null
 );

@@ -21,7 +21,7 @@ public sealed record DequeueRequest : IOwnedRequest, IWaitingRequest
 
     /// <summary>
     /// How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged
-    /// in this time is delivered again.
+    /// in this time is delivered again after the queue's backoff. All leases of a response start together, so allow for the whole batch.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long LeaseMs { get; set; } = LeaseLimits.DefaultTtlMs;

@@ -9,7 +9,7 @@ namespace LockService.Contracts.Queues;
 /// <param name="Ready">The number of messages that are ready for delivery.</param>
 /// <param name="Delayed">The number of messages whose delay has not elapsed.</param>
 /// <param name="Leased">The number of messages that are leased to consumers (in flight).</param>
-/// <param name="DeadLettered">The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.</param>
+/// <param name="DeadLettered">The number of dead letters: messages that were rejected or reached `maxDeliveries`.</param>
 /// <param name="OldestAgeMs">
 /// The age of the oldest message in milliseconds, by ZooKeeper's wall clock, not counting dead letters. Null if there is no such message.
 /// </param>
@@ -49,7 +49,8 @@ public sealed record QueueListReply(
 /// <param name="MaxLength">The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.</param>
 /// <param name="MaxDeliveries">The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.</param>
 /// <param name="BackoffMs">
-/// How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
+/// The delay after a message's first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter
+/// shortens it by up to half.
 /// </param>
 /// <param name="MaxBackoffMs">The upper limit of the redelivery delay, in milliseconds.</param>
 /// <param name="OnDeadLetter">
@@ -84,7 +85,7 @@ public sealed record QueueMessagesReply(
 /// <param name="State">`ready`, `delayed`, `leased` or `dead`.</param>
 /// <param name="Body">The body, exactly as it was enqueued.</param>
 /// <param name="Priority">The message's priority, from 0 (lowest) to 9 (highest).</param>
-/// <param name="DeliveryCount">The number of times that the message has been delivered.</param>
+/// <param name="DeliveryCount">The number of times that the message has been delivered, not counting released deliveries.</param>
 /// <param name="EnqueuedAt">When the message was enqueued (wall-clock time, for display).</param>
 /// <param name="Deliveries">The last five deliveries at most, oldest first.</param>
 /// <param name="GroupId">The message group. Omitted if the message has none.</param>
@@ -103,7 +104,7 @@ public sealed record QueueMessageReply(
 
 /// <summary>One delivery in a message's history.</summary>
 /// <param name="At">When the message was delivered (wall-clock time, for display).</param>
-/// <param name="Ended">The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.</param>
+/// <param name="Ended">How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.</param>
 /// <param name="Owner">The `owner` of the consumer that received the message.</param>
 /// <param name="Reason">The reason that the consumer sent with its nack, if any.</param>
 public sealed record DeliveryReply(
@@ -113,15 +114,21 @@ public sealed record DeliveryReply(
     string? Reason = null
 );
 
-/// <summary>The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.</summary>
+/// <summary>How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.</summary>
 [JsonConverter(typeof(WordConverter<DeliveryEnd>))]
 public enum DeliveryEnd
 {
     /// <summary>The delivery is still in progress: a consumer holds the lease.</summary>
     Leased,
 
-    /// <summary>The consumer returned the message with a nack.</summary>
-    Nacked,
+    /// <summary>The consumer failed to process the message.</summary>
+    Failed,
+
+    /// <summary>The consumer returned the message untried, so the delivery does not count.</summary>
+    Released,
+
+    /// <summary>The consumer made the message a dead letter.</summary>
+    Rejected,
 
     /// <summary>The lease expired without an acknowledgement.</summary>
     Expired,

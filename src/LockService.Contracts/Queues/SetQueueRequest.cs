@@ -23,8 +23,8 @@ public sealed record SetQueueRequest : IValidatableObject
     public long MaxDeliveries { get; set; } = 16;
 
     /// <summary>
-    /// How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
-    /// 0 means no delay. A message whose lease has expired is not delayed.
+    /// The delay after a message's first failed or expired delivery, in milliseconds. It doubles with each further one, and random jitter
+    /// shortens it by up to half. 0 means no delay.
     /// </summary>
     [Range(0, NewMessage.MaxDelayMs), DefaultValue(1_000L)]
     public long BackoffMs { get; set; } = 1_000;

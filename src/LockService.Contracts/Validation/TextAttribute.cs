@@ -10,17 +10,14 @@ namespace LockService.Contracts.Validation;
 [AttributeUsage(AttributeTargets.Property)]
 public class TextAttribute(int maxLength) : StringFormatAttribute
 {
-    /// <summary>Whether the text may be empty and contain control characters, as a stack trace does.</summary>
-    public bool Multiline { get; set; }
-
     /// <inheritdoc/>
-    public override int MinLength => Multiline ? 0 : 1;
+    public override int MinLength => 1;
 
     /// <inheritdoc/>
     public override int MaxLength => maxLength;
 
     /// <inheritdoc/>
-    public override string? Pattern => Multiline ? null : @"^[^\u0000-\u001F\u007F-\u009F]+$";
+    public override string? Pattern => @"^[^\u0000-\u001F\u007F-\u009F]+$";
 
     /// <inheritdoc/>
     public override string? FindError(string value)
@@ -30,7 +27,7 @@ public class TextAttribute(int maxLength) : StringFormatAttribute
         foreach (Rune character in value.EnumerateRunes())
         {
             length++;
-            if (!Multiline && Rune.IsControl(character))
+            if (Rune.IsControl(character))
             {
                 return $"must not contain control characters, but has U+{character.Value:X4} at position {length}.";
             }

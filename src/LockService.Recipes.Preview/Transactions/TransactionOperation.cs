@@ -144,8 +144,8 @@ public sealed record OperationResult
     /// <summary>The time until a counter expires.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
-    /// <summary>The ids of the enqueued messages.</summary>
-    public IReadOnlyList<string>? MessageIds { get; init; }
+    /// <summary>The result for each message of an enqueue.</summary>
+    public IReadOnlyList<EnqueueResult>? Enqueued { get; init; }
 
     /// <summary>The state of the configuration key that was read or written; null if the key does not exist.</summary>
     public ConfigState? Config { get; init; }

@@ -71,7 +71,7 @@ internal sealed class TransactionParts(string root, SharedClock sharedClock)
             case TransactionOperation.Enqueue enqueue:
                 PendingEnqueue call = _enqueues[enqueue];
                 return Enqueues(enqueue.Queue).TryEnqueue(call)
-                    ? new OperationResult { MessageIds = call.Ids }
+                    ? new OperationResult { Enqueued = call.Results }
                     : new OperationResult { Rejection = OperationRejection.QueueFull };
             case TransactionOperation.Ack ack:
                 return new OperationResult { Rejection = TryAck(ack) ? default : OperationRejection.LeaseLost };

@@ -2,6 +2,11 @@ using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues;
 
+/// <summary>The result of enqueueing one message.</summary>
+/// <param name="MessageId">The id of the message, or of the earlier message that it duplicates.</param>
+/// <param name="IsDuplicate">Whether the message was dropped because of its deduplication key.</param>
+public readonly record struct EnqueueResult(string MessageId, bool IsDuplicate);
+
 /// <summary>A message to enqueue.</summary>
 /// <param name="Body">UTF-8 JSON, at most 256 KiB.</param>
 public sealed record NewMessage(ReadOnlyMemory<byte> Body)
@@ -35,6 +40,9 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
     /// none.
     /// </summary>
     public string? GroupId { get; init; }
+
+    /// <summary>The producer's trace context, a W3C <c>traceparent</c> of version 00; null for none.</summary>
+    public string? Traceparent { get; init; }
 
     internal static TimeSpan LongestDelay { get; } = TimeSpan.FromDays(7);
 

@@ -85,6 +85,7 @@ internal sealed class QueueConsumers(
     internal async Task<IReadOnlyList<string>> NackAsync(
         LocalQueue queue,
         IReadOnlyList<string> leaseIds,
+        DeliveryEnd outcome,
         TimeSpan? delay,
         string? reason,
         CancellationToken cancellationToken
@@ -92,7 +93,8 @@ internal sealed class QueueConsumers(
     {
         // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
         VersionedTail? tail = await queue.Cache.FindAsync(NewDeadline());
-        if ((delay ?? tail?.Record.Settings.Backoff) != TimeSpan.Zero)
+        TimeSpan? backoff = outcome == DeliveryEnd.Failed ? tail?.Record.Settings.Backoff : null;
+        if ((delay ?? backoff) > TimeSpan.Zero)
         {
             await sharedClock.KnownAsync(cancellationToken);
         }
@@ -103,7 +105,7 @@ internal sealed class QueueConsumers(
         return await leases.ChangeAsync(
             queue.Cache,
             leaseIds,
-            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest),
+            (leased, settings) => leased.Ended(settings, outcome, reason, delay, sharedClock.Latest),
             isExtension: false,
             NewDeadline(),
             cancellationToken

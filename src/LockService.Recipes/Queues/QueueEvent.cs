@@ -25,6 +25,6 @@ public enum QueueEventType
     /// </summary>
     Resync,
 
-    /// <summary>A message reached its maximum number of deliveries and became a dead letter.</summary>
+    /// <summary>A message became a dead letter.</summary>
     DeadLettered,
 }

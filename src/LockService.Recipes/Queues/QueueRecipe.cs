@@ -80,14 +80,14 @@ internal sealed class QueueRecipe(
     /// <param name="messages">1 to 100 messages, whose bodies total at most 900 KiB.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be enqueued.</param>
-    /// <returns>The messages' ids, in order.</returns>
+    /// <returns>One result for each message, in order.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The messages may have been enqueued.</exception>
     /// <exception cref="IdempotencyMismatchException">
     /// The idempotency key was used for a different request. Nothing was changed.
     /// </exception>
     /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
-    public async Task<IReadOnlyList<string>> EnqueueAsync(
+    public async Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(
         string name,
         IReadOnlyList<NewMessage> messages,
         KeyedRequest? key,
@@ -113,13 +113,13 @@ internal sealed class QueueRecipe(
                 queue.Enqueues.Add(request);
                 return request.WaitAsync(cancellationToken);
             },
-            outcome => QueueOutcome.Parse(outcome.Json)
+            outcome => QueueOutcome.ParseEnqueue(outcome.Json)
         );
     }
 
     /// <summary>Leases ready messages: by descending priority, then in enqueue order.</summary>
     /// <param name="name">The queue.</param>
-    /// <param name="max">The maximum number of messages, 1 to 100. Fewer are returned if their bodies exceed 4 MiB.</param>
+    /// <param name="max">The maximum number of messages, 1 to 100. See <see cref="MessageLeaser.Assign"/> for when fewer are returned.</param>
     /// <param name="wait">How long to wait for a first message.</param>
     /// <param name="lease">How long the messages are hidden from other consumers: 500 ms to 24 h.</param>
     /// <param name="key">
@@ -175,15 +175,17 @@ internal sealed class QueueRecipe(
         consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
 
     /// <summary>
-    /// Returns leased messages to their original queue positions. A message that has reached its maximum deliveries becomes a dead letter.
+    /// Returns leased messages to their original queue positions. A message that is rejected, or fails its last delivery, becomes a dead
+    /// letter.
     /// </summary>
     /// <param name="name">The queue.</param>
     /// <param name="leaseIds">The leases.</param>
     /// <param name="delay">
-    /// How long the messages stay hidden: zero for not at all, null for the queue's backoff. Ignored for dead letters.
+    /// How long the messages stay hidden: null for the queue's backoff, or for no delay after a release. Ignored for dead letters.
     /// </param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be returned.</param>
-    /// <param name="reason">The reason to store in the delivery history; null for none.</param>
+    /// <param name="reason">The reason to store in the delivery history, of any length; null for none.</param>
+    /// <param name="outcome">Failed, released or rejected.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> NackAsync(
@@ -191,12 +193,13 @@ internal sealed class QueueRecipe(
         IReadOnlyList<string> leaseIds,
         TimeSpan? delay,
         CancellationToken cancellationToken,
-        string? reason = null
+        string? reason = null,
+        DeliveryEnd outcome = DeliveryEnd.Failed
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
-        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, delay, reason, cancellationToken);
+        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, outcome, delay, reason, cancellationToken);
     }
 
     /// <summary>Restarts the leases of messages.</summary>

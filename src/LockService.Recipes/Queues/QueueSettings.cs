@@ -25,8 +25,7 @@ public sealed record QueueSettings : StoredRecord
     public int MaxDeliveries { get; init; } = 16;
 
     /// <summary>
-    /// How long a nack without a delay hides a message after its first delivery. The time doubles with each further delivery. Default 1 s,
-    /// range 0 to 7 days.
+    /// The longest delay after a message's first failed or expired delivery. It doubles with each further one. Default 1 s, range 0 to 7 days.
     /// </summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -52,12 +51,16 @@ public sealed record QueueSettings : StoredRecord
             SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.QueueSettings))
         ) & long.MaxValue;
 
-    /// <summary>The backoff after the given number of failed deliveries.</summary>
+    /// <summary>
+    /// The backoff after the given number of failed deliveries. Jitter shortens it by up to half, so that messages that failed together do
+    /// not return together.
+    /// </summary>
     internal TimeSpan BackoffAfter(int deliveries)
     {
         // Cap the exponent. Otherwise the factor could overflow to infinity, and zero times infinity is NaN.
         double pause = Backoff.TotalMilliseconds * Math.Pow(2, Math.Clamp(deliveries - 1, 0, 64));
-        return pause < MaxBackoff.TotalMilliseconds ? TimeSpan.FromMilliseconds(pause) : MaxBackoff;
+        double jitter = 1 - (RandomSource.NextDouble() / 2);
+        return TimeSpan.FromMilliseconds(Math.Ceiling(jitter * Math.Min(pause, MaxBackoff.TotalMilliseconds)));
     }
 
     internal void ThrowIfInvalid()

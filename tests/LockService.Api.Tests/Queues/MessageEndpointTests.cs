@@ -6,6 +6,8 @@ namespace LockService.Api.Tests.Queues;
 /// <summary>The HTTP contract of the endpoints that manage messages and queues.</summary>
 public sealed class MessageEndpointTests(ServiceFixture fixture)
 {
+    private const string Traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+
     private readonly string _queue = $"/v1/queues/queue-{Guid.NewGuid():n}";
 
     [Fact]
@@ -25,7 +27,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         JsonNode delivery = Assert.Single(found.Json["deliveries"]!.AsArray())!;
         Assert.Equal(["at", "ended", "owner", "reason"], delivery.AsObject().Select(member => member.Key));
         Assert.Equal(
-            ("nacked", "mailer-2", "no such address\n  at Mailer"),
+            ("failed", "mailer-2", "no such address\n  at Mailer"),
             ((string)delivery["ended"]!, (string)delivery["owner"]!, (string)delivery["reason"]!)
         );
         // The list has the same history.
@@ -164,16 +166,83 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
     }
 
-    [Fact]
-    public async Task A_reason_has_1000_characters_at_most()
+    [Theory]
+    [InlineData("x")]
+    [InlineData(@"\n\u0000")]
+    [InlineData(@"\ud83d\ude00")]
+    [InlineData(@"\udc80")]
+    public async Task Long_reason_keeps_its_beginning_and_end_whatever_it_contains(string filler)
     {
-        await EnqueueAsync("""{"body":1}""");
-        string lease = await DequeueAsync("{}");
+        string id = await EnqueueAsync("""{"body":1}""");
+        string reason = $"Traceback{string.Concat(Enumerable.Repeat(filler, 2_348))}TypeError";
 
-        (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"reason":"{{new string('x', 1_001)}}"}"""))
-            .ExpectProblem(400, "invalid-request")
-            .ExpectErrors("reason");
-        (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"reason":"{{new string('x', 1_000)}}"}""")).Expect(200);
+        (await PostAsync("nack", $$"""{"leaseIds":["{{await DequeueAsync("{}")}}"],"reason":"{{reason}}"}""")).Expect(200);
+
+        string stored = (string)(await fixture.Caller.GetAsync($"{_queue}/messages/{id}")).Json["deliveries"]![0]!["reason"]!;
+        Assert.Matches("^Traceback[^\uFFFD]+…[^\uFFFD]+TypeError$", stored);
+        Assert.InRange(stored.Length, 990, 1_000);
+    }
+
+    [Theory]
+    [InlineData("failed", "delayed", 1)]
+    [InlineData("released", "delayed", 0)]
+    [InlineData("rejected", "dead", 1)]
+    public async Task Outcome_of_a_nack_decides_the_state_and_count_and_appears_in_the_history(string outcome, string state, int count)
+    {
+        string id = await EnqueueAsync("""{"body":1}""");
+
+        (await PostAsync("nack", $$"""{"leaseIds":["{{await DequeueAsync("{}")}}"],"outcome":"{{outcome}}","delayMs":600000}""")).Expect(
+            200
+        );
+
+        Answer found = await fixture.Caller.GetAsync($"{_queue}/messages/{id}");
+        Assert.Equal(
+            (state, count, outcome),
+            (found.Text("state"), (int)found.Json["deliveryCount"]!, (string)found.Json["deliveries"]![0]!["ended"]!)
+        );
+    }
+
+    [Theory]
+    [InlineData(false, Traceparent, Traceparent)]
+    [InlineData(true, Traceparent, Traceparent)]
+    [InlineData(false, "00-nonsense", null)]
+    public async Task Delivery_has_the_group_and_the_valid_traceparent_of_its_enqueue(bool inTransaction, string header, string? expected)
+    {
+        await EnqueueBatchAsync("""[{"body":1,"groupId":"00-g"},{"body":2}]""", inTransaction, ("traceparent", header));
+        await EnqueueAsync("""{"body":3}""");
+
+        JsonArray messages = (await PostAsync("dequeue", """{"max":3}""")).Expect(200).Json["messages"]!.AsArray();
+
+        Assert.Equal(
+            [(1, "00-g", expected), (2, null, expected), (3, null, null)],
+            messages.Select(message => ((int)message!["body"]!, (string?)message["groupId"], (string?)message["traceparent"]))
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Enqueue_and_its_retry_report_the_same_duplicates(bool inTransaction)
+    {
+        const string a = """{"body":1,"deduplicationKey":"a"}""";
+        const string b = """{"body":2,"deduplicationKey":"b"}""";
+        Assert.False((bool)(await PostAsync("enqueue", a)).Expect(201).Json["duplicate"]!);
+        Assert.True((bool)(await PostAsync("enqueue", a)).Expect(201).Json["duplicate"]!);
+
+        string key = Guid.NewGuid().ToString();
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            JsonNode result = await EnqueueBatchAsync($"[{a},{b},{b}]", inTransaction, ("Idempotency-Key", key));
+            Assert.Equal("[true,false,true]", result["duplicates"]!.ToJsonString());
+        }
+    }
+
+    private async Task<JsonNode> EnqueueBatchAsync(string messages, bool inTransaction, (string, string) header)
+    {
+        string transaction = $$"""{"then":[{"enqueue":{"queue":"{{_queue.Split('/')[^1]}}","messages":{{messages}} } }]}""";
+        return inTransaction
+            ? (await fixture.Caller.PostAsync("/v1/transactions", transaction, header)).Expect(200).Json["results"]![0]!
+            : (await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"messages":{{messages}} }""", header)).Expect(201).Json;
     }
 
     private Task<Answer> PostAsync(string command, string? json) => fixture.Caller.PostAsync($"{_queue}/{command}", json);

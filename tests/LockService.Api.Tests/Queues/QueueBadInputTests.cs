@@ -30,6 +30,8 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("ack", "leaseIds", """{"leaseIds":null}""")]
     [InlineData("nack", "leaseIds", """{"leaseIds":[]}""")]
     [InlineData("nack", "delayMs", """{"leaseIds":["x"],"delayMs":604800001}""")]
+    [InlineData("nack", "outcome", """{"leaseIds":["x"],"outcome":"expired"}""")]
+    [InlineData("nack", "reason", """{"leaseIds":["x"],"reason":1}""")]
     [InlineData("nack", "leaseMs", """{"leaseIds":["x"],"leaseMs":1000}""")]
     [InlineData("extend", "leaseIds", "{}")]
     [InlineData("extend", "leaseMs", """{"leaseIds":["x"],"leaseMs":86400001}""")]

@@ -14,7 +14,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     {
         Answer answer = await EnqueueAsync("""{"body":{"a":1}}""");
 
-        Assert.Equal(["messageId"], answer.Expect(201).Json.Select(member => member.Key));
+        Assert.Equal(["messageId", "duplicate"], answer.Expect(201).Json.Select(member => member.Key));
         Assert.NotEmpty(answer.Text("messageId"));
     }
 
@@ -23,7 +23,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     {
         Answer answer = await EnqueueAsync("""{"messages":[{"body":1},{"body":2},{"body":3}]}""");
 
-        Assert.Equal(["messageIds"], answer.Expect(201).Json.Select(member => member.Key));
+        Assert.Equal(["messageIds", "duplicates"], answer.Expect(201).Json.Select(member => member.Key));
         IReadOnlyList<JsonNode> messages = await DequeueAsync("""{"max":10}""");
         Assert.Equal(
             answer.Json["messageIds"]!.AsArray().Select(id => (string)id!),

@@ -7,6 +7,7 @@ using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
@@ -92,6 +93,7 @@ public sealed class MassExpiryTests
             Coordination instance = site.Start(network: network);
             QueueRecipe queues = instance.Queues;
             await AcquireManyAsync(instance, 1_500);
+            await queues.SetAsync("leased", new QueueSettings { Backoff = TimeSpan.Zero }, StateCondition.None, null, default);
             await LeaseMessagesAsync(queues, "crowded-leases", 1_500);
             await DelayMessagesAsync(queues, "crowded-delays", 1_500);
             await LeaseMessagesAsync(queues, "leased", 1);

@@ -126,6 +126,36 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
+    public void Release_excuses_one_repetition_of_a_delivery_count()
+    {
+        Enqueue("a");
+        QueueChecker.Delivery first = Deliver("a");
+        _checker.LettingGo(first);
+        first.MayBeReleased = true;
+        Deliver("a").IsDoubtful = true;
+        Assert.Empty(_checker.Violations());
+
+        Pass(11);
+        Acknowledge(Deliver("a"));
+
+        Assert.Equal(["delivery counts 1,1,1: a"], _checker.Violations());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Dead_letters_that_do_not_match_the_rejections_are_reported(int deadLetters)
+    {
+        Enqueue("a");
+        QueueChecker.Delivery delivery = Deliver("a");
+        delivery.IsRejection = true;
+        Acknowledge(delivery);
+        _checker.DeadLetters = deadLetters;
+
+        Assert.Equal([$"{deadLetters} dead letters after 1 to 1 rejections"], _checker.Violations());
+    }
+
+    [Fact]
     public void Reordering_of_one_producers_messages_is_reported()
     {
         Enqueue("a", "b");

@@ -180,7 +180,7 @@ public sealed class QueueDeduplicationTests
     {
         if (!inTransaction)
         {
-            return await instance.Queues.EnqueueAsync(queue, messages, null, default);
+            return await instance.Queues.EnqueueAsync(queue, messages, null, default).IdsAsync();
         }
 
         TransactionAnswer answer = await instance.Transactions.RunAsync(
@@ -190,6 +190,6 @@ public sealed class QueueDeduplicationTests
             null,
             default
         );
-        return Assert.IsType<TransactionAnswer.Done>(answer).Results[0].MessageIds!;
+        return [.. Assert.IsType<TransactionAnswer.Done>(answer).Results[0].Enqueued!.Select(result => result.MessageId)];
     }
 }

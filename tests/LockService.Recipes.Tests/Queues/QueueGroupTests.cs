@@ -100,7 +100,7 @@ public sealed class QueueGroupTests
             QueueRecipe queues = site.Start().Queues;
             string first = (await queues.EnqueueAsync("q", [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }], null, s_never))[
                 0
-            ];
+            ].MessageId;
             LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
             Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, s_never));
             switch (how)

@@ -40,11 +40,11 @@ public sealed class QueueMessageTests
             Assert.Equal((MessageState.Dead, 7), (dead.State, dead.DeliveryCount));
             Assert.Equal(
                 [
-                    ("consumer 3", DeliveryEnd.Nacked, "reason 3"),
-                    ("consumer 4", DeliveryEnd.Nacked, "reason 4"),
-                    ("consumer 5", DeliveryEnd.Nacked, "reason 5"),
+                    ("consumer 3", DeliveryEnd.Failed, "reason 3"),
+                    ("consumer 4", DeliveryEnd.Failed, "reason 4"),
+                    ("consumer 5", DeliveryEnd.Failed, "reason 5"),
                     ("consumer 6", DeliveryEnd.Expired, null),
-                    ("consumer 7", DeliveryEnd.Nacked, "reason 7"),
+                    ("consumer 7", DeliveryEnd.Failed, "reason 7"),
                 ],
                 dead.Deliveries.Select(delivery => (delivery.Owner, delivery.Ended, delivery.Reason))
             );
@@ -116,12 +116,14 @@ public sealed class QueueMessageTests
         Scenario.RunAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
-            IReadOnlyList<string> ids = await queues.EnqueueAsync(
-                "q",
-                [.. TestMessages.Bodies(1, 2, 3).Select(body => new NewMessage(body) { GroupId = $"{body.Length}" })],
-                null,
-                s_never
-            );
+            IReadOnlyList<string> ids = await queues
+                .EnqueueAsync(
+                    "q",
+                    [.. TestMessages.Bodies(1, 2, 3).Select(body => new NewMessage(body) { GroupId = $"{body.Length}" })],
+                    null,
+                    s_never
+                )
+                .IdsAsync();
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 3, TimeSpan.Zero, s_lease, s_never));
             Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.FromMinutes(1), s_never, "why"));
 
@@ -277,9 +279,9 @@ public sealed class QueueMessageTests
                 Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, s_never));
 
                 TimeSpan began = site.Now;
-                await site.PassAsync(TimeSpan.FromSeconds(seconds - 0.5));
+                await site.PassAsync(TimeSpan.FromSeconds((seconds / 2.0) - 0.5));
                 await Eventually.TrueAsync("it is ready", async () => await queues.GetAsync("q", s_never) is { Ready: 1 });
-                Assert.InRange((site.Now - began).TotalSeconds, seconds - 0.1, seconds + 2);
+                Assert.InRange((site.Now - began).TotalSeconds, (seconds / 2.0) - 0.1, seconds + 2);
             }
         });
 
@@ -305,22 +307,8 @@ public sealed class QueueMessageTests
 
                 message = Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never));
 
-                Assert.InRange((site.Now - began).TotalSeconds, seconds - 0.1, seconds + 0.5);
+                Assert.InRange((site.Now - began).TotalSeconds, (seconds / 2.0) - 0.1, seconds + 0.5);
             }
-        });
-
-    [Fact]
-    public Task Message_whose_lease_expires_is_redelivered_without_a_backoff() =>
-        Scenario.RunAsync(async site =>
-        {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.SetAsync("q", new QueueSettings { Backoff = TimeSpan.FromMinutes(1) }, StateCondition.None, null, s_never);
-            await queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never);
-            Assert.Single(await queues.DequeueAsync("q", 1, s_wait, TimeSpan.FromSeconds(1), s_never));
-
-            LeasedMessage again = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(2), s_lease, s_never));
-
-            Assert.Equal(2, again.DeliveryCount);
         });
 
     [Fact]
@@ -357,18 +345,18 @@ public sealed class QueueMessageTests
                 s_never
             );
             NewMessage[] keyed = [new NewMessage(TestMessages.Bodies(1)[0]) { DeduplicationKey = "k" }];
-            string id = (await queues.EnqueueAsync("q", keyed, null, s_never))[0];
+            string id = (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId;
             foreach (int priority in (int[])[5, 9, 0])
             {
                 id = (await queues.Messages.ChangeAsync("q", id, null, priority, null, s_never)).MessageId;
                 // Let the sweep run, which deletes expired keys.
                 await site.PassAsync(TimeSpan.FromMinutes(2));
-                Assert.Equal(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0]);
+                Assert.Equal(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId);
             }
 
             LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
             Assert.Empty(await queues.AckAsync("q", [message.LeaseId], s_never));
-            Assert.NotEqual(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0]);
+            Assert.NotEqual(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId);
         });
 
     [Fact]
@@ -406,7 +394,7 @@ public sealed class QueueMessageTests
                         null,
                         s_never
                     )
-                )[0];
+                )[0].MessageId;
         });
 
     private static (long, long, long, long) Counts(QueueState? queue) => (queue!.Ready, queue.Delayed, queue.Leased, queue.DeadLettered);

@@ -139,7 +139,7 @@ public sealed class QueueOrderTests
             List<string> ids = [];
             for (int i = 0; i < 22; i++)
             {
-                ids.AddRange(await b.EnqueueAsync("q", [new NewMessage(new byte[250_000])], null, default));
+                ids.AddRange(await b.EnqueueAsync("q", [new NewMessage(new byte[250_000])], null, default).IdsAsync());
             }
 
             IReadOnlyList<LeasedMessage> first = await a.DequeueAsync("q", 20, TimeSpan.Zero, TimeSpan.FromHours(1), default);
@@ -153,7 +153,7 @@ public sealed class QueueOrderTests
         new(TestMessages.Bodies(number)[0]) { GroupId = group, Priority = priority };
 
     private static Task<IReadOnlyList<string>> EnqueueAsync(QueueRecipe queues, params NewMessage[] messages) =>
-        queues.EnqueueAsync("q", messages, null, default);
+        queues.EnqueueAsync("q", messages, null, default).IdsAsync();
 
     private static async Task<LeasedMessage> DequeueAsync(QueueRecipe queues) =>
         Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));

@@ -159,7 +159,7 @@ public sealed class QueueProgressTests
                             DeduplicationKey = Pick(null, null, null, "k"),
                             TimeToLive = Pick<TimeSpan?>(null, null, TimeSpan.FromMilliseconds(300)),
                         };
-                        ids.AddRange(await queues.EnqueueAsync("q", [message], null, default));
+                        ids.AddRange(await queues.EnqueueAsync("q", [message], null, default).IdsAsync());
                         break;
                     case 3 or 4 or 5:
                         TimeSpan wait = TimeSpan.FromMilliseconds(Pick(0, 0, 20));
@@ -212,7 +212,7 @@ public sealed class QueueProgressTests
 
             async Task AssertReadyMessageIsDeliveredAsync(QueueRecipe queues)
             {
-                string id = (await queues.EnqueueAsync("q", [new NewMessage(TestMessages.Bodies(2)[0])], null, default))[0];
+                string id = (await queues.EnqueueAsync("q", [new NewMessage(TestMessages.Bodies(2)[0])], null, default))[0].MessageId;
                 QueueState state = (await queues.GetAsync("q", default))!;
                 Assert.True(state.Ready > 0, $"The counts omit the ready message {id}.");
                 IReadOnlyList<LeasedMessage> leased = await Pick(instances).DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);

@@ -30,7 +30,7 @@ public sealed class QueueRetryTests
             Assert.Empty(await ExtendAsync(b));
 
             Assert.Empty(await a.DequeueAsync("q", 1, 2.9 * s_second, s_hour, default));
-            Assert.Single(await a.DequeueAsync("q", 1, s_second, s_hour, default));
+            Assert.Single(await a.DequeueAsync("q", 1, 2 * s_second, s_hour, default));
             Assert.Equal(leases, await ExtendAsync(b));
 
             Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) => queues.ExtendAsync("q", leases, 3 * s_second, default);

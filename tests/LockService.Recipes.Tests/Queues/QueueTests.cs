@@ -79,9 +79,14 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
             LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
             TimeSpan leased = site.Now;
 
-            await Eventually.TrueAsync("the message is back", async () => await queues.GetAsync("q", s_never) is { Ready: 2 });
+            await Eventually.TrueAsync("the lease has expired", async () => await queues.GetAsync("q", s_never) is { Delayed: 1 });
             site.AssertTook(leased, s_shortLease);
-            IReadOnlyList<LeasedMessage> later = await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_shortLease, s_never);
+            await Eventually.TrueAsync("the message is back", async () => await queues.GetAsync("q", s_never) is { Ready: 2 });
+            LeasedMessage[] later =
+            [
+                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never),
+                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never),
+            ];
 
             Assert.Equal([1, 2], later.Select(Number));
             Assert.Equal(early.MessageId, later[0].MessageId);
@@ -225,8 +230,9 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
             TimeSpan found = site.Now;
 
             string delivery = Assert.Single(await queue.PathsAsync(QueueFolder.Deliveries));
-            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
+            await Eventually.TrueAsync("the lease has expired", async () => await queue.CountAsync(QueueFolder.Delayed) == 1);
             site.AssertTook(found, s_shortLease);
+            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
             Assert.Contains(
                 "Returned",
                 Encoding.UTF8.GetString((await site.Observer.GetDataAsync(delivery))!.Data.Span),

@@ -105,7 +105,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         Scenario.RunAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
-            string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, s_never))[0];
+            string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, s_never))[0].MessageId;
             Coordination gone = site.Start();
             Assert.Equal(
                 MessageChange.Done,
@@ -236,7 +236,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             RequestKind.MultiRead
         );
 
-        Task<IReadOnlyList<string>> enqueue = instance.Queues.EnqueueAsync("q", keyed, null, s_never);
+        Task<IReadOnlyList<EnqueueResult>> enqueue = instance.Queues.EnqueueAsync("q", keyed, null, s_never);
         await Task.Run(read.Wait);
         await instance.Direct.DeleteAsync(key);
         removed.Set();

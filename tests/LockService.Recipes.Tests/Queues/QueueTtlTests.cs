@@ -79,7 +79,7 @@ public sealed class QueueTtlTests
             await site.PassAsync(s_afterTtl);
             Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
 
-            string next = (await queues.EnqueueAsync("q", [Grouped(2) with { DeduplicationKey = "k" }], null, default))[0];
+            string next = (await queues.EnqueueAsync("q", [Grouped(2) with { DeduplicationKey = "k" }], null, default))[0].MessageId;
             await queues.PauseAsync("q", pauses: false, null, default);
 
             Assert.NotEqual(expired, next);
@@ -211,7 +211,9 @@ public sealed class QueueTtlTests
     {
         QueueSettings settings = Settings(maxDeliveries: state == "dead" ? 1 : 5) with { MaxLength = maxLength };
         await queues.SetAsync("q", settings, StateCondition.None, null, default);
-        string id = (await queues.EnqueueAsync("q", [Grouped(1) with { TimeToLive = s_ttl, DeduplicationKey = "k" }], null, default))[0];
+        string id = (await queues.EnqueueAsync("q", [Grouped(1) with { TimeToLive = s_ttl, DeduplicationKey = "k" }], null, default))[
+            0
+        ].MessageId;
         switch (state)
         {
             case "returned" or "nacked with delay" or "dead":

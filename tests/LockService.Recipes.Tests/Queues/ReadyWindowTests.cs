@@ -93,7 +93,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         _inbox.Post(
             new QueueUpdate.Enqueued(
                 window.Tail!.Tree.Incarnation,
-                [new EnqueuedMessage(new MessageName(0, number, 0), body, null, TimeSpan.Zero, null)],
+                [new EnqueuedMessage(new MessageName(0, number, 0), new(body, 0, null, null), TimeSpan.Zero, null)],
                 0
             )
         );
@@ -109,7 +109,11 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         MessageName name = DeliveryId.MessageOf(incarnation, id)!.Value;
         _inbox.StartCollecting();
         _inbox.Post(
-            new QueueUpdate.Enqueued(incarnation, [new EnqueuedMessage(name, default, null, TimeSpan.FromMilliseconds(1), null)], 0)
+            new QueueUpdate.Enqueued(
+                incarnation,
+                [new EnqueuedMessage(name, new(default, 0, null, null), TimeSpan.FromMilliseconds(1), null)],
+                0
+            )
         );
 
         ReadyWindow window = await OpenAsync(instance);

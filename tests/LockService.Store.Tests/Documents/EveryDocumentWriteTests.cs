@@ -133,7 +133,7 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                 key,
                 default
             )
-                is TransactionAnswer.Done { Succeeded: true, Results: [_, { MessageIds.Count: 1 }, ..] },
+                is TransactionAnswer.Done { Succeeded: true, Results: [_, { Enqueued.Count: 1 }, ..] },
             _ => await instance.Configuration.RemoveAsync("c", StateCondition.None, key) == RemoveResult.Removed,
         };
 

@@ -88,7 +88,7 @@ public sealed class BacklogGrowthTests
             Assert.Equal(10, (await DequeueAsync(queues, "q0", 30)).Length);
         });
 
-    private static Task<IReadOnlyList<string>> EnqueueAsync(QueueRecipe queues, string name, int count) =>
+    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(QueueRecipe queues, string name, int count) =>
         queues.EnqueueAsync(name, [.. Enumerable.Repeat(new NewMessage(Json(100)), count)], null, default);
 
     private static async Task<string[]> DequeueAsync(QueueRecipe queues, string name, int max) =>

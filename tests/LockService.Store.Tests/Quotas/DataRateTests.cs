@@ -129,7 +129,7 @@ public sealed class DataRateTests
 
     private static Coordination Start(VirtualSite site) => site.Start(options => options with { DataMegabytesPerSecond = 1 });
 
-    private static Task<IReadOnlyList<string>> EnqueueAsync(Coordination instance, byte[] body) =>
+    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance, byte[] body) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(body)], null, default);
 
     private static Task<ConfigState?> PutAsync(Coordination instance, byte[] value) =>

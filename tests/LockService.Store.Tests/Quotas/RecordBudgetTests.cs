@@ -135,6 +135,6 @@ public sealed class RecordBudgetTests
     private static Task<IncrementResult> IncrementAsync(Coordination instance, int key) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default);
 
-    private static Task<IReadOnlyList<string>> EnqueueAsync(Coordination instance) =>
+    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(Json(10_000))], null, default);
 }

@@ -27,6 +27,11 @@ internal static class QueueMutants
             "A write that leases cached messages checks that no message has overtaken them.",
             new(Queues + "Dequeueing/MessageLeaser.cs", "addOrderChecks?.Invoke(write);", "")
         ),
+        Of(
+            "release-counts-delivery",
+            "A released delivery does not count.",
+            new(Queues + "Storage/DeliveryRecord.cs", "DeliveryCount - 1", "DeliveryCount")
+        ),
     ];
 
     private static (Mutant, string?) Of(string name, string guard, Edit edit) =>

@@ -54,10 +54,11 @@ internal static class TransactionEndpoints
         }
 
         string caller = CallerAddress.NameOf(context);
+        string? traceparent = QueueTranslation.TraceparentOf(context);
         TransactionAnswer result = await transactions.RunAsync(
             [.. command.Body.If.Select(condition => condition.ToRecipe())],
-            [.. command.Body.Then.Select(operation => operation.ToRecipe(caller))],
-            [.. command.Body.Else.Select(operation => operation.ToRecipe(caller))],
+            [.. command.Body.Then.Select(operation => operation.ToRecipe(caller, traceparent))],
+            [.. command.Body.Else.Select(operation => operation.ToRecipe(caller, traceparent))],
             command.Key,
             cancellationToken
         );

@@ -18,7 +18,7 @@ internal static class TransactionExamples
         Replies = new Dictionary<string, string>
         {
             ["runTransaction"] = """
-                { "succeeded": true, "results": [{ "name": "stock", "value": 9, "previous": 10 }, { "messageId": "5c1e0f7a9b3d2846-7e3a91c4-5-0000000001" }] }
+                { "succeeded": true, "results": [{ "name": "stock", "value": 9, "previous": 10 }, { "messageId": "5c1e0f7a9b3d2846-7e3a91c4-5-0000000001", "duplicate": false }] }
                 """,
         },
     };

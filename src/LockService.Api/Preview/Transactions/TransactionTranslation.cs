@@ -32,7 +32,7 @@ internal static class TransactionTranslation
             _ => new TransactionCondition.Election(condition.Election!, condition.Term!.Value),
         };
 
-    internal static TransactionOperation ToRecipe(this TransactionOperationRequest operation, string caller) =>
+    internal static TransactionOperation ToRecipe(this TransactionOperationRequest operation, string caller, string? traceparent) =>
         operation switch
         {
             { Increment: { } increment } => new TransactionOperation.Increment(
@@ -51,10 +51,7 @@ internal static class TransactionTranslation
                 set.Value!.Value,
                 CounterTranslation.ToTtl(set.TtlMs)
             ),
-            { Enqueue: { } enqueue } => new TransactionOperation.Enqueue(
-                enqueue.Queue,
-                [.. enqueue.ToRequest().All.Select(message => message.ToRecipe())]
-            ),
+            { Enqueue: { } enqueue } => new TransactionOperation.Enqueue(enqueue.Queue, enqueue.ToRequest().ToRecipe(traceparent)),
             { Ack: { } ack } => new TransactionOperation.Ack(ack.Queue, [.. ack.LeaseIds.Distinct(StringComparer.Ordinal)]),
             { PutConfig: { } put } => new TransactionOperation.PutConfig(
                 put.Key,
@@ -77,7 +74,7 @@ internal static class TransactionTranslation
             { SetCounter: { } set } => Json(
                 new CounterReply(set.Counter, result.Value!.Value, result.Version, result.ModifiedAt, result.ExpiresIn?.ToMilliseconds())
             ),
-            { Enqueue: { } enqueue } => Json(enqueue.ToRequest().ToReply(result.MessageIds!)),
+            { Enqueue: { } enqueue } => Json(enqueue.ToRequest().ToReply(result.Enqueued!)),
             { Ack: { } ack } => Json(new AckReply(ack.LeaseIds.Distinct(StringComparer.Ordinal).Count(), [])),
             { PutConfig: not null } => Json(result.Config!.ToReply()),
             { Read.Counter: { } name } when result.Value is { } value => Json(

@@ -13,7 +13,13 @@ import { chip, empty, facts, loading, log, panel, tabs, truncated } from "./part
 /** @type {Record<string, string>} */
 const states = { ready: "Ready", leased: "Leased", delayed: "Delayed", dead: "Dead-lettered" };
 /** @type {Record<Api["DeliveryEnd"], Label>} */
-const ends = { leased: ["leased", "good"], nacked: ["nacked", "bad"], expired: ["lease expired", "bad"] };
+const ends = {
+  leased: ["leased", "good"],
+  failed: ["failed", "bad"],
+  released: ["released", ""],
+  rejected: ["rejected", "bad"],
+  expired: ["lease expired", "bad"],
+};
 
 /**
  * The panel that lists the first messages in the selected state.
@@ -151,12 +157,13 @@ async function open(queue, id, page, changed) {
         State: states[message.state],
         Priority: message.priority,
         Group: message.groupId,
+        "Counted deliveries": message.deliveryCount,
         Enqueued: moment(message.enqueuedAt),
         Available: message.availableAt && moment(message.availableAt),
         ID: message.messageId,
       }),
       h("pre", { tabindex: "0", "aria-label": "Body" }, stringifyJson(message.body, 2)),
-      h("h3", null, counted(message.deliveryCount, "delivery", "deliveries")),
+      h("h3", null, "Latest deliveries"),
       message.deliveries.length === 0
         ? empty("Not delivered yet.")
         : log(

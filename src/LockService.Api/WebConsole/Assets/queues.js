@@ -135,7 +135,7 @@ export const queues = {
               0,
               604_800_000,
               queue.settings.backoffMs,
-              "The delay after the first nack. It doubles with each further delivery.",
+              "The longest delay after the first failure or expired lease. It doubles with each further one.",
             ),
             number("maxBackoffMs", "Max backoff (ms)", 0, 604_800_000, queue.settings.maxBackoffMs),
             {

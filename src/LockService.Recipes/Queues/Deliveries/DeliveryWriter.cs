@@ -37,8 +37,15 @@ internal sealed class DeliveryWriter(
             return;
         }
 
-        // The backoff does not apply, because the lease has already kept the message hidden.
-        DeliveryRecord ended = leased.Record.Ended(tail.Record.Settings, DeliveryEnd.Expired, reason: null, TimeSpan.Zero, sharedClock.Now);
+        // An expiry does not wait for the shared clock. This instance times the backoff itself, and the due time serves only an instance that
+        // takes over the timer.
+        DeliveryRecord ended = leased.Record.Ended(
+            tail.Record.Settings,
+            DeliveryEnd.Expired,
+            reason: null,
+            delay: null,
+            sharedClock.Latest
+        );
         await TryCommitAsync(tail.Tree, [new DeliveryTransition(leased, ended).OrRemovalIfExpired(sharedClock.Now)], cancellationToken);
     }
 

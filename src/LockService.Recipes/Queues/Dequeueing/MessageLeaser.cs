@@ -112,16 +112,22 @@ internal sealed class MessageLeaser(
     }
 
     /// <summary>Distributes messages in order: the oldest request gets the first messages, as many as fit into its response.</summary>
+    /// <remarks>
+    /// If one message crashes its consumer, the leases of the whole batch expire. Jitter does not separate that batch if all backoffs elapse
+    /// before the consumer has restarted, and the healthy messages would become dead letters too. So each of them is next delivered alone.
+    /// </remarks>
     internal List<TakenMessage> Assign(QueueTree tree, List<ReadyMessage> ready, List<PendingDequeue> requests)
     {
         var assigned = new List<TakenMessage>();
         foreach (PendingDequeue request in requests.Find(request => request.IsIsolated) is { } isolated ? [isolated] : requests)
         {
+            int first = assigned.Count;
             int kilobytes = 0;
-            foreach (ReadyMessage message in ready.Skip(assigned.Count).Take(request.Max))
+            foreach (ReadyMessage message in ready.Skip(first).Take(request.Max))
             {
                 kilobytes += message.Name.Kilobytes + 1;
-                if (kilobytes > MaxResponseKilobytes)
+                bool mayJoin = assigned.Count == first || !(message.MayBePoison || ready[first].MayBePoison);
+                if (!mayJoin || kilobytes > MaxResponseKilobytes)
                 {
                     break;
                 }
@@ -199,7 +205,7 @@ internal sealed class MessageLeaser(
                 if (contents.GetValueOrDefault(message.Ready.Name) is { } content)
                 {
                     messages.Add(LeasedMessage.Of(message.Id, content, message.Record.DeliveryCount, message.Request.Lease));
-                    metrics.Delivered(message.Record.DeliveryCount, TimeSpan.FromMilliseconds(sharedClock.WallMs - content.EnqueuedAtMs));
+                    metrics.Delivered(message.Record, TimeSpan.FromMilliseconds(sharedClock.WallMs - content.EnqueuedAtMs));
                 }
             }
 

@@ -434,7 +434,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             if (number == _bound[priority] && _ready[priority].Count < MaxReady && message.Delay == TimeSpan.Zero)
             {
                 _bound[priority]++;
-                var content = new MessageContent(message.Body, update.CommittedAtMs, message.GroupId);
+                MessageContent content = message.Content with { EnqueuedAtMs = update.CommittedAtMs };
                 Add(new ReadyMessage(message.Name, null, _bodyBytes < MaxBodyBytes ? content : null));
             }
         }

@@ -67,7 +67,7 @@ internal sealed class EnqueueBatch(
         request.Messages.Count(message => message.DeduplicationKey is null)
         + request.KeyPaths(tree).Distinct().Count(key => OriginalOf(key) is null);
 
-    /// <summary>Adds a request and sets its <see cref="PendingEnqueue.Ids"/>.</summary>
+    /// <summary>Adds a request and sets its <see cref="PendingEnqueue.Results"/>.</summary>
     /// <returns>False if the queue is full, in which case nothing was added.</returns>
     internal bool TryAdd(PendingEnqueue request)
     {
@@ -77,7 +77,7 @@ internal sealed class EnqueueBatch(
         }
 
         _requests.Add(request);
-        request.Ids = [.. request.Messages.Select(message => Number(message, request.Account))];
+        request.Results = [.. request.Messages.Select(message => Number(message, request.Account))];
         return true;
     }
 
@@ -115,7 +115,7 @@ internal sealed class EnqueueBatch(
         foreach (EnqueuedMessage message in _messages)
         {
             using AtomicWrite.ChargeScope charge = write.ChargeTo(message.Account, QuotaClass.Data);
-            writer.AddCreation(write, Tree.Message(message.Name), MessageContent.ToData(message.Body, message.GroupId));
+            writer.AddCreation(write, Tree.Message(message.Name), message.Content.ToData());
             if (message.Delay > TimeSpan.Zero)
             {
                 DeliveryRecord delivery = new DeliveryRecord { Account = message.Account }.Delayed(message.Delay, now);
@@ -144,13 +144,12 @@ internal sealed class EnqueueBatch(
 
         foreach (PendingEnqueue request in _requests)
         {
-            request.Record?.AddTo(write, QueueOutcome.Of(request.Ids));
+            request.Record?.AddTo(write, QueueOutcome.OfEnqueue(request.Results));
         }
     }
 
     /// <summary>Assigns the next number to a message, unless it is a duplicate.</summary>
-    /// <returns>The id of the message, or of the earlier message that it duplicates.</returns>
-    private string Number(NewMessage message, string? account)
+    private EnqueueResult Number(NewMessage message, string? account)
     {
         string? key = message.DeduplicationKey is { } text ? Deduplication.PathOf(Tree, text) : null;
         if (key is not null && OriginalOf(key) is { } originalId)
@@ -160,7 +159,7 @@ internal sealed class EnqueueBatch(
                 _originals.Add(original);
             }
 
-            return originalId;
+            return new EnqueueResult(originalId, IsDuplicate: true);
         }
 
         long expiresAt = message.TimeToLive is { } ttl ? now + (long)ttl.TotalMilliseconds : 0;
@@ -175,13 +174,14 @@ internal sealed class EnqueueBatch(
             Kilobytes = message.Body.Length / 1024,
         };
         string id = DeliveryId.MessageId(Tree.Incarnation, name);
-        _messages.Add(new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, account));
+        var content = new MessageContent(message.Body, EnqueuedAtMs: 0, message.GroupId, message.Traceparent);
+        _messages.Add(new EnqueuedMessage(name, content, message.Delay, account));
         if (key is not null)
         {
             _keys.Add(key, (id, account));
         }
 
-        return id;
+        return new EnqueueResult(id, IsDuplicate: false);
     }
 
     /// <summary>The id of the message that a new message with this key would duplicate; null if there is none.</summary>

@@ -123,7 +123,7 @@ internal sealed class EnqueueBatcher(
                 turn.OnCommitted();
                 OnCommitted(batch, result);
                 RejectAsFull(excess, batch);
-                requests.ForEach(request => request.TrySetResult(request.Ids));
+                requests.ForEach(request => request.TrySetResult(request.Results));
                 return;
             }
 

@@ -6,14 +6,14 @@ using LockService.Store.Quotas;
 
 namespace LockService.Recipes.Queues.Enqueueing;
 
-/// <summary>A request to enqueue messages atomically. It completes with their ids.</summary>
+/// <summary>A request to enqueue messages atomically.</summary>
 internal sealed class PendingEnqueue(IReadOnlyList<NewMessage> messages, Deadline deadline, IdempotencyRecord? record)
-    : WriteRequest<IReadOnlyList<string>>(deadline, record)
+    : WriteRequest<IReadOnlyList<EnqueueResult>>(deadline, record)
 {
     internal IReadOnlyList<NewMessage> Messages => messages;
 
-    /// <summary>The ids that the messages get if the current attempt commits.</summary>
-    internal IReadOnlyList<string> Ids { get; set; } = [];
+    /// <summary>The results that the messages get if the current attempt commits.</summary>
+    internal EnqueueResult[] Results { get; set; } = [];
 
     /// <summary>The total size of the bodies.</summary>
     internal int Bytes { get; } = messages.Sum(message => message.Body.Length);

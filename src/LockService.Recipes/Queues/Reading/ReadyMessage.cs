@@ -13,12 +13,14 @@ internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery
 {
     /// <summary>Whether the message blocks the other messages of its group.</summary>
     internal bool BlocksGroup => Delivery is { Record.BlocksGroup: true };
+
+    /// <summary>Whether the message's last lease expired, so that it may have crashed its consumer.</summary>
+    internal bool MayBePoison => Delivery is { Record.Deliveries: [.., { Ended: DeliveryEnd.Expired }] };
 }
 
 /// <summary>A message that this instance has enqueued.</summary>
 /// <param name="Name">The message.</param>
-/// <param name="Body">Its body.</param>
-/// <param name="GroupId">Its group; null for none.</param>
+/// <param name="Content">Its content, without the time of the enqueue.</param>
 /// <param name="Delay">How long the message is hidden before its first delivery.</param>
 /// <param name="Account">The quota account that is charged for storing the message.</param>
-internal sealed record EnqueuedMessage(MessageName Name, ReadOnlyMemory<byte> Body, string? GroupId, TimeSpan Delay, string? Account);
+internal sealed record EnqueuedMessage(MessageName Name, MessageContent Content, TimeSpan Delay, string? Account);

@@ -19,6 +19,9 @@ internal sealed record DeliveryRecord : StoredRecord
     /// </summary>
     private const int MaxTextBytes = 8 * 1024;
 
+    /// <summary>The longest reason, in UTF-16 code units. It fits into <see cref="MaxTextBytes"/> even if every unit is escaped.</summary>
+    private const int MaxReasonLength = 1_000;
+
     /// <summary>The message's state.</summary>
     public DeliveryState State { get; init; }
 
@@ -28,7 +31,7 @@ internal sealed record DeliveryRecord : StoredRecord
     /// <summary>The duration of the lease or the delay, in milliseconds.</summary>
     public long LeaseMs { get; init; }
 
-    /// <summary>How often the message was delivered.</summary>
+    /// <summary>How often the message was delivered, not counting releases. It can repeat; only the secret identifies a delivery.</summary>
     public int DeliveryCount { get; init; }
 
     /// <summary>When the delay elapses, in milliseconds of the <see cref="Store.Instances.SharedClock"/>.</summary>
@@ -97,30 +100,33 @@ internal sealed record DeliveryRecord : StoredRecord
         };
 
     /// <summary>
-    /// Returns the record after a lease ends without an acknowledgement: ready, delayed by a backoff, or dead after too many deliveries.
+    /// Returns the record after a lease ends without an acknowledgement: ready, delayed or dead.
     /// </summary>
     /// <param name="settings">The queue's settings.</param>
     /// <param name="how">Why the lease ended.</param>
     /// <param name="reason">The reason that the consumer gave; null for none.</param>
-    /// <param name="delay">How long the message stays hidden; null for the queue's backoff.</param>
+    /// <param name="delay">How long the message stays hidden; null for the queue's backoff, or for no delay after a release.</param>
     /// <param name="now">The current time on the shared clock, in milliseconds.</param>
     internal DeliveryRecord Ended(QueueSettings settings, DeliveryEnd how, string? reason, TimeSpan? delay, long now)
     {
-        bool isDead = settings.MaxDeliveries > 0 && DeliveryCount >= settings.MaxDeliveries;
+        bool isReleased = how == DeliveryEnd.Released;
+        bool isLast = settings.MaxDeliveries > 0 && DeliveryCount >= settings.MaxDeliveries;
+        bool isDead = how == DeliveryEnd.Rejected || (isLast && !isReleased);
         var ended = new DeliveryRecord
         {
             State = isDead ? DeliveryState.Dead : DeliveryState.Returned,
-            DeliveryCount = DeliveryCount,
+            DeliveryCount = isReleased ? DeliveryCount - 1 : DeliveryCount,
             FirstId = FirstId,
             Account = Account,
             UnknownFields = UnknownFields,
             BlocksGroup = BlocksGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
             // Record the outcome in the last entry of the history, if there is one.
             Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last]
-                ? Keep([.. past, last with { Ended = how, Reason = reason }])
+                ? Keep([.. past, last with { Ended = how, Reason = Shorten(reason) }])
                 : null,
         };
-        return isDead ? ended : ended.Delayed(delay ?? settings.BackoffAfter(DeliveryCount), now);
+        delay ??= isReleased ? TimeSpan.Zero : settings.BackoffAfter(DeliveryCount);
+        return isDead ? ended : ended.Delayed(delay.Value, now);
     }
 
     /// <summary>Returns the record made ready, or delayed if the delay is positive. A dead letter's delivery count is reset.</summary>
@@ -146,6 +152,19 @@ internal sealed record DeliveryRecord : StoredRecord
                 LeaseMs = (long)delay.TotalMilliseconds,
                 DueAt = now + (long)delay.TotalMilliseconds,
             };
+
+    /// <summary>Removes the middle of a long reason, because a stack trace names its error first in Java but last in Python.</summary>
+    private static string? Shorten(string? reason)
+    {
+        if (reason is not { Length: > MaxReasonLength })
+        {
+            return reason;
+        }
+
+        return $"{reason[..Boundary((MaxReasonLength / 2) - 2)]}…{reason[Boundary(reason.Length - (MaxReasonLength / 2))..]}";
+
+        int Boundary(int index) => char.IsLowSurrogate(reason[index]) ? index + 1 : index;
+    }
 
     /// <summary>Trims the history to its maximum length, and drops the oldest reasons and owners that exceed the size limit.</summary>
     private static PastDelivery[] Keep(PastDelivery[] deliveries)
@@ -187,7 +206,7 @@ internal enum DeliveryState
     /// <summary>The message is hidden until its delay elapses.</summary>
     Delayed,
 
-    /// <summary>The message has reached its maximum number of deliveries and is a dead letter.</summary>
+    /// <summary>The message is a dead letter: it was rejected, or has reached its maximum number of deliveries.</summary>
     Dead,
 }
 

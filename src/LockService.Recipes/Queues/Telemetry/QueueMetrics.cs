@@ -46,11 +46,11 @@ internal sealed class QueueMetrics
     }
 
     /// <summary>Records how long a message waited for its first delivery.</summary>
-    /// <param name="deliveries">The delivery count, including this delivery.</param>
+    /// <param name="leased">The record of the new lease. Its count is 1 again after a release or a redrive, so its history decides.</param>
     /// <param name="age">The time since the message was enqueued.</param>
-    internal void Delivered(int deliveries, TimeSpan age)
+    internal void Delivered(DeliveryRecord leased, TimeSpan age)
     {
-        if (deliveries == 1)
+        if (leased.Deliveries is [_])
         {
             _waited.Record(Math.Max(0, age.TotalSeconds));
         }

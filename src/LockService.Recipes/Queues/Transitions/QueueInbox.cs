@@ -41,7 +41,7 @@ internal sealed class QueueInbox
             }
 
             _updates.Add(update);
-            _bodyBytes += update is QueueUpdate.Enqueued enqueued ? enqueued.Messages.Sum(message => message.Body.Length) : 0;
+            _bodyBytes += update is QueueUpdate.Enqueued enqueued ? enqueued.Messages.Sum(message => message.Content.Body.Length) : 0;
             _hasOverflowed |= _updates.Count > MaxUpdates || _bodyBytes > MaxBodyBytes;
             if (_hasOverflowed)
             {

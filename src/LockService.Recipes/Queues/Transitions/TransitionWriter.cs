@@ -88,7 +88,7 @@ internal sealed class TransitionWriter(
             {
                 PastDelivery? last = dead.Deliveries?.LastOrDefault();
                 string id = DeliveryId.MessageId(tree.Incarnation, transition.Name);
-                audit.Report(new DeadLetter(tree.Name, id, dead.DeliveryCount, last?.Owner, last?.Ended == DeliveryEnd.Nacked));
+                audit.Report(new DeadLetter(tree.Name, id, dead.DeliveryCount, last?.Owner, last?.Ended != DeliveryEnd.Expired));
             }
 
             if (transition.FreesGroup)

@@ -28,7 +28,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         var results = done.Json["results"]!.AsArray();
         Assert.Equal(["name", "value", "version", "modifiedAt"], results[0]!.AsObject().Select(member => member.Key));
         Assert.Equal((3, 1), ((int)results[1]!["value"]!, (int)results[1]!["previous"]!));
-        Assert.Equal(["messageId"], results[2]!.AsObject().Select(member => member.Key));
+        Assert.Equal(["messageId", "duplicate"], results[2]!.AsObject().Select(member => member.Key));
         Assert.Equal(1, (int)results[3]!["version"]!);
         Assert.Equal("[1]", results[4]!["value"]!.ToJsonString());
         Assert.Null(results[5]);

@@ -7,8 +7,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// The clients of one queue. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, nack, extend,
-/// crash, or respond too late. Producers pause while the backlog is long, so that the queue can always be drained.
+/// The clients of one queue. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, fail, release,
+/// reject, extend, crash, or respond too late. Producers pause while the backlog is long, so that the queue can always be drained.
 /// </summary>
 internal sealed class QueueClients(string name, ServiceCaller caller, ConcurrentDictionary<string, int> unknown, int seed)
 {
@@ -29,8 +29,20 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     {
         using var patience = new Patience(stop);
         using var drained = new CancellationTokenSource();
-        // Disable dead-lettering, because a dead letter would keep the queue from draining.
-        await caller.SettleAsync(0, $"/v1/queues/{name}", new { maxDeliveries = 0 }, $"{name}-settings", patience.Over, HttpMethod.Put);
+        // Only a rejection may cause a dead letter, and a short backoff lets the queue drain soon.
+        await caller.SettleAsync(
+            0,
+            $"/v1/queues/{name}",
+            new
+            {
+                maxDeliveries = 0,
+                backoffMs = 100,
+                maxBackoffMs = 500,
+            },
+            $"{name}-settings",
+            patience.Over,
+            HttpMethod.Put
+        );
         Task watching = WatchAsync(drained.Token);
         Task[] consumers =
         [
@@ -71,6 +83,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 ["enqueued"] = _checker.Enqueues,
                 ["delivered"] = _checker.Deliveries,
                 ["acknowledged"] = _checker.Acknowledgements,
+                ["dead letters"] = _checker.DeadLetters,
             }
         );
 
@@ -208,7 +221,8 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             case 2 or 3:
                 await ExtendAsync(instance, message, delivery);
                 break;
-            case 4 or 5:
+            case 4 or 5 or 6:
+                bool releases = random.Next(2) == 0;
                 _checker.LettingGo(delivery);
                 Reply? given = await caller.PostAsync(
                     instance,
@@ -217,13 +231,19 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                     {
                         leaseIds = Lease(message),
                         delayMs = random.Next(2) * 100,
-                        reason = "it failed",
+                        outcome = releases ? "released" : "failed",
+                        reason = "not now",
                     },
                     hangUp: CancellationToken.None
                 );
-                Count("unresolved", when: caller.Judge(given, $"Nack in {name}", 410) == CallOutcome.Unknown);
+                CallOutcome nacked = caller.Judge(given, $"Nack in {name}", 410);
+                delivery.MayBeReleased = releases && nacked != CallOutcome.Rejected;
+                Count("unresolved", when: nacked == CallOutcome.Unknown);
                 return;
-            case < 12:
+            case 7:
+                delivery.IsRejection = true;
+                break;
+            case < 14:
                 await AcknowledgeUnderKeyAsync(instance, message, delivery, giveUp);
                 return;
             default:
@@ -250,7 +270,10 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     private async Task AcknowledgeAsync(int instance, JsonElement message, QueueChecker.Delivery delivery)
     {
         _checker.LettingGo(delivery);
-        Conclude(await caller.PostAsync(instance, Path("ack"), new { leaseIds = Lease(message) }), delivery);
+        Reply? reply = delivery.IsRejection
+            ? await caller.PostAsync(instance, Path("nack"), new { leaseIds = Lease(message), outcome = "rejected" })
+            : await caller.PostAsync(instance, Path("ack"), new { leaseIds = Lease(message) });
+        Conclude(reply, delivery);
         Count("unresolved", when: delivery.IsDoubtful);
     }
 
@@ -294,14 +317,22 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         }
     }
 
-    /// <returns>The number of unacknowledged messages, or null if the read failed.</returns>
+    /// <returns>The number of messages that are not dead, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
         Reply? reply = await caller.GetAsync(Random.Shared.Next(caller.Count), $"/v1/queues/{name}");
-        return (int?)reply?.Status == 404 ? 0
-            : caller.Judge(reply, $"State of {name}") == CallOutcome.Done
-                ? reply!.Number("ready") + reply.Number("delayed") + reply.Number("leased") + reply.Number("deadLettered")
-            : null;
+        if ((int?)reply?.Status == 404)
+        {
+            return 0;
+        }
+
+        if (caller.Judge(reply, $"State of {name}") != CallOutcome.Done)
+        {
+            return null;
+        }
+
+        _checker.DeadLetters = reply!.Number("deadLettered");
+        return reply.Number("ready") + reply.Number("delayed") + reply.Number("leased");
     }
 
     private static string[] Lease(JsonElement message) => [message.GetProperty("leaseId").GetString()!];

@@ -12,8 +12,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>
-/// The queue workload. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, nack, extend, crash,
-/// or respond too late, until the queue is empty.
+/// The queue workload. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, fail, release,
+/// reject, extend, crash, or respond too late, until the queue is empty.
 /// </summary>
 internal sealed class QueueWorkload : IWorkload
 {
@@ -38,8 +38,8 @@ internal sealed class QueueWorkload : IWorkload
 
     public async Task RunAsync()
     {
-        // Disable dead-lettering, because a dead letter would keep the queue from draining.
-        var endless = new QueueSettings { MaxDeliveries = 0 };
+        // Only a rejection may cause a dead letter, and a short backoff lets the queue drain soon.
+        var endless = new QueueSettings { MaxDeliveries = 0, MaxBackoff = TimeSpan.FromMilliseconds(_random.Next(2) * 1_000) };
         while (
             !(
                 await AskAsync(isKeyed: false, async (service, _, aborted) =>
@@ -70,6 +70,8 @@ internal sealed class QueueWorkload : IWorkload
         {
             await TakeAsync(100, AcknowledgeAsync);
         }
+
+        _checker.DeadLetters = (await _commands.KnowAsync((service, aborted) => service.Queues.GetAsync(Name, aborted)))!.DeadLettered;
     }
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) =>
@@ -219,13 +221,18 @@ internal sealed class QueueWorkload : IWorkload
                 }
 
                 break;
-            case 4 or 5:
+            case 4 or 5 or 6:
                 _checker.LettingGo(delivery);
-                var delay = TimeSpan.FromMilliseconds(_random.Next(2) * 100);
-                await ChangeAsync(message, retries: false, (service, leases, aborted) =>
-                    service.Queues.NackAsync(Name, leases, delay, aborted, "it failed")
+                TimeSpan? delay = _random.Next(3) == 0 ? null : TimeSpan.FromMilliseconds(_random.Next(2) * 100);
+                DeliveryEnd outcome = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
+                Answer<bool> nacked = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
+                    service.Queues.NackAsync(Name, leases, delay, aborted, "not now", outcome)
                 );
+                delivery.MayBeReleased = outcome == DeliveryEnd.Released && nacked.Outcome != CallOutcome.Rejected;
                 return;
+            case 7:
+                delivery.IsRejection = true;
+                break;
             default:
                 await PauseAsync(0, 30);
                 break;
@@ -238,9 +245,11 @@ internal sealed class QueueWorkload : IWorkload
     {
         _checker.LettingGo(delivery);
         Answer<bool> response = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
-            service.Queues.AckAsync(Name, leases, aborted)
+            delivery.IsRejection
+                ? service.Queues.NackAsync(Name, leases, null, aborted, outcome: DeliveryEnd.Rejected)
+                : service.Queues.AckAsync(Name, leases, aborted)
         );
-        _cluster.Tell("client", $"acknowledgement of {Body(message)}: {response.Status}");
+        _cluster.Tell("client", $"{(delivery.IsRejection ? "rejection" : "acknowledgement")} of {Body(message)}: {response.Status}");
         switch (response)
         {
             case { Outcome: CallOutcome.Done }:
@@ -303,7 +312,7 @@ internal sealed class QueueWorkload : IWorkload
             );
     }
 
-    /// <returns>The number of unacknowledged messages, or null if the read failed.</returns>
+    /// <returns>The number of messages that are not dead, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
         Answer<long?> response = await _cluster.Caller.AskAsync(
@@ -311,9 +320,7 @@ internal sealed class QueueWorkload : IWorkload
             async (service, aborted) =>
                 new Answer<long?>(
                     Answer<long?>.Ok,
-                    await service.Queues.GetAsync(Name, aborted) is { } state
-                        ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
-                        : 0
+                    await service.Queues.GetAsync(Name, aborted) is { } state ? state.Ready + state.Delayed + state.Leased : 0
                 ),
             repeats: true
         );

@@ -44,7 +44,13 @@ internal sealed class ResultWorkload : IWorkload
             // Disable dead-lettering, because a dead letter would keep the queue from draining.
             await _client.KnowAsync(
                 async (service, aborted) =>
-                    await service.Queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 0 }, StateCondition.None, null, aborted)
+                    await service.Queues.SetAsync(
+                        queue,
+                        new QueueSettings { MaxDeliveries = 0, Backoff = TimeSpan.Zero },
+                        StateCondition.None,
+                        null,
+                        aborted
+                    )
             );
         }
 

@@ -31,6 +31,7 @@ internal sealed class MixedQueueWorkload : IWorkload
     private readonly QueueSettings _settings;
     private readonly List<QueueWrite> _writes = [];
     private readonly List<QueueRead> _reads = [];
+    private readonly Dictionary<string, DeliveryEnd> _nacks = [];
     private readonly List<string> _stuck = [];
     private int _bodies;
 
@@ -44,6 +45,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         _settings = new QueueSettings
         {
             MaxDeliveries = 0,
+            MaxBackoff = TimeSpan.FromSeconds(_features.Contains(Feature.Delays) ? 1 : 0),
             MaxLength = _features.Contains(Feature.MaxLength) ? _random.Next(2, 10) : 1_000,
             Deduplicate = _features.Contains(Feature.UntilAcked) ? DeduplicationScope.UntilAcked : DeduplicationScope.Window,
             DeduplicationWindow = TimeSpan.FromHours(1),
@@ -61,6 +63,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         IdempotencyKeys,
         Batches,
         Nacks,
+        Rejections,
         MaxLength,
     }
 
@@ -103,7 +106,7 @@ internal sealed class MixedQueueWorkload : IWorkload
     public IEnumerable<CheckReport> Check(FaultTimes faults)
     {
         var model = new QueueModel(_settings.MaxLength, ForgetsKeys: _features.Contains(Feature.UntilAcked));
-        IReadOnlyList<string> violations = new ModelChecker(Name, model, _writes, _reads).Check(
+        IReadOnlyList<string> violations = new ModelChecker(Name, model, _writes, _reads, _nacks).Check(
             _cluster.Server.Witness.Transactions,
             faults
         );
@@ -137,9 +140,19 @@ internal sealed class MixedQueueWorkload : IWorkload
         if (Uses(Feature.Nacks) && _random.Next(2) == 0)
         {
             TimeSpan delay = Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
-            await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
-                new Answer<int>(Answer<int>.Ok, (await service.Queues.NackAsync(Name, [message.LeaseId], delay, aborted)).Count)
+            DeliveryEnd retry = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
+            DeliveryEnd outcome = Uses(Feature.Rejections) ? DeliveryEnd.Rejected : retry;
+            Answer<bool> nacked = await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
+                new Answer<bool>(
+                    Answer<bool>.Ok,
+                    await service.Queues.NackAsync(Name, [message.LeaseId], delay, aborted, outcome: outcome) is []
+                )
             );
+            if (nacked.Value)
+            {
+                _nacks.Add(QueueStep.SecretOf(message.LeaseId), outcome);
+            }
+
             return;
         }
 
@@ -185,14 +198,14 @@ internal sealed class MixedQueueWorkload : IWorkload
     {
         bool isTransaction = Uses(Feature.Transactions) || steps.DistinctBy(step => step.GetType()).Count() > 1;
         Moment sent = Now;
-        Answer<IReadOnlyList<string>> answer = await _client.AskAsync(Uses(Feature.IdempotencyKeys), (service, key, aborted) =>
+        Answer<IReadOnlyList<EnqueueResult>> answer = await _client.AskAsync(Uses(Feature.IdempotencyKeys), (service, key, aborted) =>
             isTransaction ? TransactAsync(service, steps, key, aborted) : CallAsync(service.Queues, steps, key, aborted)
         );
         _writes.Add(new QueueWrite(steps, sent, Now, answer.Outcome, answer.Value ?? [], IsLeaseLost: answer.Status == Answer<bool>.Ended));
         _cluster.Tell("client", $"{string.Join(", ", steps.AsEnumerable())}: {answer.Status}");
     }
 
-    private static async Task<Answer<IReadOnlyList<string>>> CallAsync(
+    private static async Task<Answer<IReadOnlyList<EnqueueResult>>> CallAsync(
         QueueRecipe queues,
         QueueStep[] steps,
         KeyedRequest? key,
@@ -217,7 +230,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         }
     }
 
-    private static async Task<Answer<IReadOnlyList<string>>> TransactAsync(
+    private static async Task<Answer<IReadOnlyList<EnqueueResult>>> TransactAsync(
         Coordination service,
         QueueStep[] steps,
         KeyedRequest? key,
@@ -231,7 +244,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         );
         return await service.Transactions.RunAsync([], operations, [], key, aborted) switch
         {
-            TransactionAnswer.Done done => new(Answer<bool>.Ok, [.. done.Results.SelectMany(result => result.MessageIds ?? [])]),
+            TransactionAnswer.Done done => new(Answer<bool>.Ok, [.. done.Results.SelectMany(result => result.Enqueued ?? [])]),
             TransactionAnswer.Rejected { Result.Rejection: OperationRejection.LeaseLost } => new(Answer<bool>.Ended),
             _ => new(Answer<bool>.Held),
         };

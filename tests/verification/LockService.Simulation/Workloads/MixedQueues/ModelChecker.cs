@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Recipes.Queues;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
 
@@ -14,9 +15,16 @@ namespace LockService.Simulation.Workloads.MixedQueues;
 /// <item>A dequeue must not pass over a message that could be delivered the whole time. A message that became deliverable during the
 /// request may be passed over, unless it was enqueued before the delivered one.</item>
 /// <item>Without a fault, no dequeue waits for two seconds while a message could be delivered.</item>
+/// <item>A successful nack ends its lease as requested: only a release lowers the count, and only a rejection causes a dead letter.</item>
 /// </list>
 /// </remarks>
-internal sealed class ModelChecker(string queue, QueueModel empty, IReadOnlyList<QueueWrite> writes, IReadOnlyList<QueueRead> reads)
+internal sealed class ModelChecker(
+    string queue,
+    QueueModel empty,
+    IReadOnlyList<QueueWrite> writes,
+    IReadOnlyList<QueueRead> reads,
+    IReadOnlyDictionary<string, DeliveryEnd> nacks
+)
 {
     /// <summary>Every state of the model, with the zxid that produced it. A transaction can produce several.</summary>
     private readonly List<(long Zxid, QueueModel Model)> _states = [(0, empty)];
@@ -26,6 +34,7 @@ internal sealed class ModelChecker(string queue, QueueModel empty, IReadOnlyList
     private readonly Dictionary<string, string> _bodies = [];
     private readonly Dictionary<string, long> _storedIn = [];
     private readonly HashSet<string> _inZooKeeper = [];
+    private readonly Dictionary<string, int> _deliveryCounts = [];
 
     /// <summary>Each lease by its secret, with the state just before it.</summary>
     private readonly Dictionary<string, (string Body, long Zxid, QueueModel Before)> _leases = [];
@@ -104,9 +113,20 @@ internal sealed class ModelChecker(string queue, QueueModel empty, IReadOnlyList
 
     private void ReplayDelivery(long zxid, string body, JsonNode delivery)
     {
+        int count = (int?)delivery["deliveryCount"] ?? 0;
+        int change = count - _deliveryCounts.GetValueOrDefault(body);
+        _deliveryCounts[body] = count;
         if ((string?)delivery["secret"] is not { Length: > 0 } secret)
         {
-            _states.Add((zxid, Current.Return(body, isReady: (string?)delivery["state"] == "Returned")));
+            string? state = (string?)delivery["state"];
+            bool isDead = state == "Dead";
+            bool isNacked = nacks.TryGetValue(Current.Find(body)?.Secret ?? "", out DeliveryEnd outcome);
+            if (isNacked && (isDead, change) != (outcome == DeliveryEnd.Rejected, outcome == DeliveryEnd.Released ? -1 : 0))
+            {
+                _violations.Add($"{body} was {outcome} in zxid {zxid:x}, but became {state}, and its count changed by {change}.");
+            }
+
+            _states.Add((zxid, isDead ? Current.Reject(body) : Current.Return(body, isReady: state == "Returned")));
         }
         else if (_leases.TryAdd(secret, (body, zxid, Current)))
         {
@@ -153,7 +173,13 @@ internal sealed class ModelChecker(string queue, QueueModel empty, IReadOnlyList
             return;
         }
 
-        string[] bodies = [.. write.MessageIds.Select(id => _bodies.GetValueOrDefault(id, id))];
+        string[] bodies = [.. write.Enqueued.Select(result => _bodies.GetValueOrDefault(result.MessageId, result.MessageId))];
+        IEnumerable<bool> duplicates = write.Steps.OfType<QueueStep.Enqueue>().Zip(bodies, (step, body) => step.Body != body);
+        if (!duplicates.SequenceEqual(write.Enqueued.Select(result => result.IsDuplicate)))
+        {
+            _violations.Add($"{write} reported the wrong messages as duplicates.");
+        }
+
         bool isRight = _applied.TryGetValue(write, out string[]? expected)
             ? bodies.SequenceEqual(expected!)
             : states.Any(state => state.Apply(write.Steps) is var (next, told) && next == state && bodies.SequenceEqual(told));

@@ -1,3 +1,4 @@
+using LockService.Recipes.Queues;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Workloads.MixedQueues;
@@ -10,14 +11,14 @@ internal readonly record struct Moment(TimeSpan Time, long Zxid);
 /// <param name="Sent">When the first attempt was sent.</param>
 /// <param name="Answered">When the last response arrived.</param>
 /// <param name="Outcome">What the responses imply.</param>
-/// <param name="MessageIds">The ids in a successful response, one per enqueue step.</param>
+/// <param name="Enqueued">The results in a successful response, one per enqueue step.</param>
 /// <param name="IsLeaseLost">Whether the request was rejected because its lease had ended.</param>
 internal sealed record QueueWrite(
     QueueStep[] Steps,
     Moment Sent,
     Moment Answered,
     CallOutcome Outcome,
-    IReadOnlyList<string> MessageIds,
+    IReadOnlyList<EnqueueResult> Enqueued,
     bool IsLeaseLost
 )
 {

@@ -44,6 +44,9 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
     /// <summary>Ends a message's lease or delay, without an acknowledgement. The message is then ready, or delayed.</summary>
     internal QueueModel Return(string body, bool isReady) => Change(body, message => message with { IsReady = isReady, Secret = null });
 
+    /// <summary>Makes a message a dead letter, which frees its group and its capacity, but keeps its key.</summary>
+    internal QueueModel Reject(string body) => Change(body, message => new StoredMessage(message.Sent, IsReady: false, IsDead: true));
+
     /// <summary>Whether a message is ready and no other message blocks its group.</summary>
     internal bool CanDeliver(string body) =>
         Find(body) is { IsReady: true } message
@@ -64,7 +67,7 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
         }
 
         bodies.Add(message.Body);
-        return Messages.Count >= MaxLength
+        return Messages.Count(other => !other.IsDead) >= MaxLength
             ? null
             : this with
             {
@@ -93,8 +96,15 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
 /// <param name="Sent">The message as it was enqueued.</param>
 /// <param name="IsReady">False while it is leased or delayed.</param>
 /// <param name="Secret">Identifies its current lease; null if it is not leased.</param>
-/// <param name="BlocksGroup">Whether it has ever been leased.</param>
-internal sealed record StoredMessage(QueueStep.Enqueue Sent, bool IsReady, string? Secret = null, bool BlocksGroup = false)
+/// <param name="BlocksGroup">Whether it has ever been leased, unless it is dead.</param>
+/// <param name="IsDead">Whether it is a dead letter.</param>
+internal sealed record StoredMessage(
+    QueueStep.Enqueue Sent,
+    bool IsReady,
+    string? Secret = null,
+    bool BlocksGroup = false,
+    bool IsDead = false
+)
 {
     internal bool IsInGroupOf(StoredMessage other) => Sent.Group is not null && Sent.Group == other.Sent.Group;
 }
