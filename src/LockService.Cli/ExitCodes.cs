@@ -3,6 +3,9 @@ namespace LockService.Cli;
 /// <summary>The exit codes of <c>lockctl</c> itself. They follow <c>sysexits.h</c>, <c>timeout</c> and the shell.</summary>
 internal static class ExitCodes
 {
+    /// <summary>A consumer's command rejects its message with this code (<c>EX_DATAERR</c>).</summary>
+    internal const int BadMessage = 65;
+
     /// <summary>The resource does not exist (<c>EX_NOINPUT</c>). Retrying will not help.</summary>
     internal const int NotFound = 66;
 

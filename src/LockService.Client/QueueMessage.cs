@@ -18,6 +18,12 @@ public sealed record QueueMessage<T>(string MessageId, T Body)
     /// <summary>When the message was enqueued, by the service's wall clock.</summary>
     public DateTimeOffset EnqueuedAt { get; init; }
 
+    /// <summary>The <see cref="EnqueueOptions.GroupId"/>; null if the message has none.</summary>
+    public string? GroupId { get; init; }
+
+    /// <summary>The W3C <c>traceparent</c> of the enqueue, to which the handler's span links; null if the producer sent none.</summary>
+    public string? TraceParent { get; init; }
+
     /// <summary>The secret that identifies this delivery, for use in a transaction. It is left out of JSON and <see cref="ToString"/>.</summary>
     [JsonIgnore]
     public string LeaseId { get; init; } = "";
@@ -31,6 +37,8 @@ public sealed record QueueMessage<T>(string MessageId, T Body)
             DeliveryCount = message.DeliveryCount,
             Priority = message.Priority,
             EnqueuedAt = message.EnqueuedAt,
+            GroupId = message.GroupId,
+            TraceParent = message.Traceparent,
             LeaseId = message.LeaseId,
         };
 }

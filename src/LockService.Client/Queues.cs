@@ -49,16 +49,16 @@ public class Queues
     /// <param name="queue">The queue's name.</param>
     /// <param name="body">The message body, at most 256 KiB as JSON. See <see cref="LockServiceOptions.SerializerOptions"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The message may have been enqueued.</param>
-    /// <returns>The message's id.</returns>
+    /// <returns>The message's id, and whether it was dropped as a duplicate.</returns>
     /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
-    public Task<string> EnqueueAsync<T>(string queue, T body, CancellationToken cancellationToken = default) =>
+    public Task<EnqueueResult> EnqueueAsync<T>(string queue, T body, CancellationToken cancellationToken = default) =>
         EnqueueAsync(queue, body, new EnqueueOptions(), cancellationToken);
 
     /// <summary>Serializes a value as JSON and enqueues it with a delay, a priority or other options.</summary>
     /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
-    /// <returns>The message's id.</returns>
+    /// <returns>The message's id, and whether it was dropped as a duplicate.</returns>
     /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
-    public virtual async Task<string> EnqueueAsync<T>(
+    public virtual async Task<EnqueueResult> EnqueueAsync<T>(
         string queue,
         T body,
         EnqueueOptions options,
@@ -79,9 +79,9 @@ public class Queues
     }
 
     /// <summary>Enqueues 1 to 100 messages atomically: all of them or none.</summary>
-    /// <returns>The messages' ids, in the order of the request.</returns>
+    /// <returns>A result for each message, in the order of the request.</returns>
     /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
-    public virtual async Task<IReadOnlyList<string>> EnqueueAllAsync(
+    public virtual async Task<IReadOnlyList<EnqueueResult>> EnqueueAllAsync(
         string queue,
         IReadOnlyList<NewMessage> messages,
         CancellationToken cancellationToken = default
@@ -89,12 +89,14 @@ public class Queues
     {
         ArgumentNullException.ThrowIfNull(messages);
         Call call = Call.Post($"{ResourcePath.Of("queues", queue)}/enqueue", new EnqueueRequest { Messages = messages });
-        return (await _calls.SendAsync<EnqueueReply>(call, cancellationToken).ConfigureAwait(false)).MessageIds!;
+        EnqueueReply reply = await _calls.SendAsync<EnqueueReply>(call, cancellationToken).ConfigureAwait(false);
+        return [.. reply.MessageIds!.Select((id, index) => new EnqueueResult(id, reply.Duplicates?[index] == true))];
     }
 
     /// <summary>
     /// Runs a handler for each message of a queue until cancelled. A message is acknowledged when its handler returns, and is delivered
-    /// again if the handler throws or the body cannot be deserialized. Outages are retried without a limit.
+    /// again if the handler throws or the body cannot be deserialized. <see cref="ReleaseMessageException"/> and
+    /// <see cref="RejectMessageException"/> choose the other outcomes. Outages are retried without a limit.
     /// </summary>
     /// <remarks>Delivery is at least once: a message can arrive again after a crash, so handlers should be idempotent.</remarks>
     /// <typeparam name="T">
@@ -225,6 +227,11 @@ public class Queues
         return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<QueueReply>();
     }
 }
+
+/// <summary>The result of enqueuing one message.</summary>
+/// <param name="MessageId">The message's id. For a duplicate, the id of the original.</param>
+/// <param name="IsDuplicate">Whether the message was dropped because of its <see cref="EnqueueOptions.DeduplicationKey"/>.</param>
+public sealed record EnqueueResult(string MessageId, bool IsDuplicate);
 
 /// <summary>Options for one enqueued message.</summary>
 public sealed record EnqueueOptions

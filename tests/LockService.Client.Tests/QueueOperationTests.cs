@@ -32,7 +32,7 @@ public sealed class QueueOperationTests(ServiceFixture service) : IClassFixture<
     public async Task Dead_letter_records_the_consumer_and_reason_and_can_be_rescheduled()
     {
         await _client.Queues.SetAsync("mended", new SetQueueRequest { MaxDeliveries = 1 });
-        string id = await _client.Queues.EnqueueAsync("mended", new JsonText("1"u8.ToArray()));
+        (string id, _) = await _client.Queues.EnqueueAsync("mended", new JsonText("1"u8.ToArray()));
         using var stop = new CancellationTokenSource();
         Task work = _client.Queues.ConsumeAsync(
             "mended",

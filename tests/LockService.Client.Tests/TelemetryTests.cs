@@ -56,7 +56,7 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
     }
 
     [Fact]
-    public async Task Acquire_and_message_handler_have_spans()
+    public async Task Acquire_and_message_handler_have_spans_and_the_handler_links_to_the_enqueue()
     {
         var spans = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener
@@ -68,12 +68,16 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
         ActivitySource.AddActivityListener(listener);
         await using LockServiceClient client = host.CreateClient();
         using var stop = new CancellationTokenSource();
+        using Activity producer = new Activity("checkout").Start();
         await client.Queues.EnqueueAsync("mail", 1);
+        producer.Stop();
+        string? traceParent = null;
 
         await client.Queues.ConsumeAsync(
             "mail",
-            async (_, _) =>
+            async (message, _) =>
             {
+                traceParent = message.TraceParent;
                 await using LockHandle held = await client.Locks.AcquireAsync("shop/report", null, CancellationToken.None);
                 await stop.CancelAsync();
                 throw new InvalidOperationException("No paper.");
@@ -87,5 +91,8 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
         Assert.Equal("shop/report", acquire.GetTagItem("lockservice.name"));
         Assert.Equal(process.Id, acquire.ParentId);
         Assert.Equal("No paper.", process.StatusDescription);
+        Assert.Equal("mail", process.GetTagItem("messaging.destination.name"));
+        Assert.Equal(producer.TraceId, Assert.Single(process.Links).Context.TraceId);
+        Assert.Contains(producer.TraceId.ToString(), traceParent, StringComparison.Ordinal);
     }
 }

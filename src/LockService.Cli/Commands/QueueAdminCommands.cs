@@ -23,7 +23,7 @@ internal static class QueueAdminCommands
         }.Reads(context =>
             context.PrintTableAsync(
                 context.Client.Queues.Messages.ListAsync(context.Get(s_queue), context.Get(state)).Select(RowOf),
-                ["message", "state", "deliveries", "last reason", "body"]
+                ["message", "state", "deliveries", "last outcome", "last reason", "body"]
             )
         );
     }
@@ -109,6 +109,7 @@ internal static class QueueAdminCommands
     private static CliCommand Purge()
     {
         var state = new Option<PurgedState>("--state") { Description = "ready, delayed, dead or all.", Required = true };
+        state.AcceptOnlyFromAmong("ready", "delayed", "dead", "all");
         return new CliCommand("purge", "Delete all messages in one state.", "lockctl queue purge emails --state dead")
         {
             s_queue,
@@ -142,6 +143,7 @@ internal static class QueueAdminCommands
             message.MessageId,
             message.State,
             $"{message.DeliveryCount}",
+            message.Deliveries is [.., var last] ? last.Ended.ToString().ToLowerInvariant() : "",
             message.Deliveries.LastOrDefault(delivery => delivery.Reason is not null)?.Reason ?? "",
             message.Body.ToString()
         );

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using LockService.Cli.Jobs;
@@ -13,12 +14,18 @@ namespace LockService.Cli.Commands;
 /// <summary><c>lockctl queue</c>: the verbs for producers and consumers. <see cref="QueueAdminCommands"/> has those for operators.</summary>
 internal static class QueueCommand
 {
+    /// <summary>OpenTelemetry's environment variable for the trace context of a process.</summary>
+    private const string TraceVariable = "TRACEPARENT";
+
+    /// <summary>Without a delay, a command that keeps releasing its message would run in a busy loop.</summary>
+    private static readonly TimeSpan s_releaseDelay = TimeSpan.FromSeconds(1);
+
     private static readonly Argument<string> s_queue = CommonOptions.Name("queue");
     private static readonly Argument<string> s_leaseId = new("lease-id") { Description = "The lease id that 'queue dequeue' printed." };
 
     private static readonly Option<Duration> s_retryDelay = Duration.CreateOption(
         "--retry-delay",
-        "The delay before a failed message is delivered again. Default: the queue's backoff."
+        "The delay before the message is delivered again. Default after a failure: the queue's backoff."
     );
 
     internal static Command Create()
@@ -76,11 +83,17 @@ internal static class QueueCommand
                 DeduplicationKey = context.Get(key),
                 GroupId = context.Get(group),
             };
-            EnqueueReply reply = await context.Client.Calls.SendAsync<EnqueueReply>(
-                Call.Post(PathOf(context, "enqueue"), request),
-                default
-            );
+            string? trace = Environment.GetEnvironmentVariable(TraceVariable);
+            Call call = Call.Post(PathOf(context, "enqueue"), request) with
+            {
+                Header = ActivityContext.TryParse(trace, null, out _) ? ("traceparent", trace!) : null,
+            };
+            EnqueueReply reply = await context.Client.Calls.SendAsync<EnqueueReply>(call, default);
             context.Print(reply, reply.MessageId);
+            if (reply.Duplicate == true)
+            {
+                ErrorOutput.Write($"the message was dropped as a duplicate of {reply.MessageId}.");
+            }
         });
     }
 
@@ -151,10 +164,17 @@ internal static class QueueCommand
     private static CliCommand Nack()
     {
         var reason = new Option<string?>("--reason") { Description = "Why processing failed. Stored with the message." };
+        var outcome = new Option<NackOutcome>("--outcome")
+        {
+            Description = "failed (the default) counts the delivery, released does not, and rejected makes the message a dead letter.",
+            HelpName = "outcome",
+        };
+        outcome.AcceptOnlyFromAmong("failed", "released", "rejected");
         return new CliCommand("nack", "Return a dequeued message to the queue.", "lockctl queue nack emails \"$lease\" --retry-delay 1m")
         {
             s_queue,
             s_leaseId,
+            outcome,
             s_retryDelay,
             reason,
         }.Writes(async context =>
@@ -163,6 +183,7 @@ internal static class QueueCommand
             {
                 LeaseIds = [context.Get(s_leaseId)],
                 DelayMs = (long?)context.Get(s_retryDelay).IfGiven?.TotalMilliseconds,
+                Outcome = context.Get(outcome),
                 Reason = context.Get(reason),
             };
             await SettleAsync(context, "nack", request);
@@ -185,8 +206,9 @@ internal static class QueueCommand
         );
         var command = new CliCommand(
             "consume",
-            "Run a command for each message. The command reads the body from standard input. Exit code 0 acknowledges the message, and "
-                + "any other returns it to the queue. On SIGINT or SIGTERM, lockctl stops dequeuing and waits for the running commands.",
+            "Run a command for each message. The command reads the body from standard input. Exit code 0 acknowledges the message, 65 "
+                + "makes it a dead letter, 75 postpones it without counting the delivery, and any other counts as a failure. "
+                + "On SIGINT or SIGTERM, lockctl stops dequeuing and waits for the running commands.",
             "lockctl queue consume emails --concurrency 4 -- ./send.sh"
         )
         {
@@ -228,12 +250,20 @@ internal static class QueueCommand
                 ["LOCKSERVICE_NAME"] = context.Get(s_queue),
                 ["LOCKSERVICE_MESSAGE_ID"] = message.MessageId,
                 ["LOCKSERVICE_DELIVERY"] = message.DeliveryCount.ToString(CultureInfo.InvariantCulture),
+                ["LOCKSERVICE_GROUP_ID"] = message.GroupId ?? "",
+                [TraceVariable] = message.Traceparent ?? "",
             },
         };
         int exitCode = await job.RunAsync(signals: null);
         if (exitCode != 0)
         {
-            throw new InvalidOperationException($"The command exited with code {exitCode}.");
+            string reason = $"The command exited with code {exitCode}.";
+            throw exitCode switch
+            {
+                ExitCodes.BadMessage => new RejectMessageException(reason),
+                ExitCodes.TryAgain => new ReleaseMessageException(context.Get(s_retryDelay).IfGiven ?? s_releaseDelay, reason),
+                _ => new InvalidOperationException(reason),
+            };
         }
     }
 

@@ -11,7 +11,7 @@ internal static class ClientTelemetry
     /// <summary>The kind of resource, as in the API's paths: <c>locks</c>, <c>elections</c>, <c>queues</c> and so on.</summary>
     internal const string KindTag = "lockservice.kind";
 
-    private const string NameTag = "lockservice.name";
+    internal const string NameTag = "lockservice.name";
     private const string OutcomeTag = "lockservice.outcome";
 
     private static readonly ActivitySource s_source = new(SourceName);
@@ -48,7 +48,7 @@ internal static class ClientTelemetry
     internal static string KindOf(string path) => path.Split('/')[2];
 
     /// <summary>Starts a span named after the operation and the kind of resource, such as <c>acquire locks</c>.</summary>
-    internal static Activity? Start(string operation, string path, ActivityKind kind)
+    internal static Activity? Start(string operation, string path, ActivityKind kind, string? linkedTraceParent = null)
     {
         if (!s_source.HasListeners())
         {
@@ -57,7 +57,13 @@ internal static class ClientTelemetry
 
         string[] segments = path.Split('/');
         string name = Uri.UnescapeDataString(segments[3]);
-        return s_source.StartActivity($"{operation} {segments[2]}", kind)?.SetTag(KindTag, segments[2]).SetTag(NameTag, name);
+        ActivityLink[] links = ActivityContext.TryParse(linkedTraceParent, null, isRemote: true, out ActivityContext linked)
+            ? [new(linked)]
+            : [];
+        return s_source
+            .StartActivity(kind, links: links, name: $"{operation} {segments[2]}")
+            ?.SetTag(KindTag, segments[2])
+            .SetTag(NameTag, name);
     }
 
     internal static void RecordWait(Activity? span, string kind, TimeSpan time, string outcome)

@@ -11,7 +11,8 @@ namespace LockService.Client.Workers;
 /// <remarks>
 /// A consumer stops in three steps, which by default end within the 30 s that Kubernetes and the .NET host allow:
 /// <list type="number">
-/// <item>It stops dequeuing. Handlers that finish within <see cref="ConsumerOptions.ShutdownTimeout"/> are acknowledged.</item>
+/// <item>It stops dequeuing, and releases the messages that it has not started. Handlers that finish within
+/// <see cref="ConsumerOptions.ShutdownTimeout"/> are acknowledged.</item>
 /// <item>It cancels the other handlers, waits up to <see cref="CancellationTime"/> for them, and returns their messages.</item>
 /// <item>It gives up on acks and nacks that the service has not confirmed.</item>
 /// </list>
@@ -34,6 +35,7 @@ internal sealed partial class QueueConsumer(
 
     private static readonly Failure s_lost = new("The consumer lost the message's lease before its handler finished.");
     private static readonly Failure s_stopped = new("The consumer was stopped before its handler finished.", TimeSpan.Zero);
+    private static readonly Failure s_unstarted = new("The consumer did not start its handler.", null, NackOutcome.Released);
 
     /// <summary>How long a stopping consumer waits for a handler that it has cancelled.</summary>
     internal static TimeSpan CancellationTime { get; } = TimeSpan.FromSeconds(3);
@@ -74,7 +76,7 @@ internal sealed partial class QueueConsumer(
                         reserved--;
                         lease.BeginHold(ClientTelemetry.KindOf(path));
                         renewals.Add(lease, options.Lease, this);
-                        _ = ProcessAsync(message, lease, renewals, slots, cancelHandlers.Token, giveUp.Token);
+                        _ = ProcessAsync(message, lease, renewals, slots, cancellationToken, cancelHandlers.Token, giveUp.Token);
                     }
                 }
                 catch (LockServiceException e) when (e.IsTransient)
@@ -141,7 +143,7 @@ internal sealed partial class QueueConsumer(
 
     /// <summary>
     /// Cancellation races with delivery: the service may already have leased messages, which would stay invisible until their leases
-    /// expire. A retry with the same idempotency key and no wait returns them, and they are processed before the consumer stops.
+    /// expire. A retry with the same idempotency key and no wait returns them, and they are released before the consumer stops.
     /// </summary>
     private async Task<IReadOnlyList<MessageReply>> PollAsync(Call call, CancellationToken cancellationToken)
     {
@@ -160,16 +162,24 @@ internal sealed partial class QueueConsumer(
         Lease lease,
         Renewals renewals,
         SemaphoreSlim slots,
+        CancellationToken stopping,
         CancellationToken cancelHandler,
         CancellationToken giveUp
     )
     {
         try
         {
-            using Activity? span = ClientTelemetry.Start("process", path, ActivityKind.Consumer);
-            span?.SetTag("messaging.message.id", message.MessageId);
-            Failure? failure = await RunHandlerAsync(message, lease, renewals, cancelHandler).ConfigureAwait(false);
-            if (failure is not null)
+            using Activity? span = ClientTelemetry.Start("process", path, ActivityKind.Consumer, message.Traceparent);
+            span?.SetTag("messaging.system", "lockservice")
+                .SetTag("messaging.operation.name", "process")
+                .SetTag("messaging.operation.type", "process")
+                .SetTag("messaging.destination.name", span.GetTagItem(ClientTelemetry.NameTag))
+                .SetTag("messaging.message.id", message.MessageId);
+            bool mayStart = !stopping.IsCancellationRequested && lease.IsHeld;
+            Failure? failure = mayStart
+                ? await RunHandlerAsync(message, lease, renewals, cancelHandler).ConfigureAwait(false)
+                : s_unstarted;
+            if (failure is { Outcome: not NackOutcome.Released })
             {
                 span?.SetStatus(ActivityStatusCode.Error, failure.Reason);
             }
@@ -210,26 +220,36 @@ internal sealed partial class QueueConsumer(
         {
             await work.ConfigureAwait(false);
         }
+        catch (ReleaseMessageException e)
+        {
+            return new Failure(e.Message, e.Delay, NackOutcome.Released);
+        }
+        catch (RejectMessageException e) when (lease.IsHeld)
+        {
+            // After a loss, the handler may have mistaken its own cancellation for a fault of the message.
+            Log.Rejected(logger, e, message.MessageId);
+            return new Failure(e.Message, null, NackOutcome.Rejected);
+        }
         catch (Exception e)
         {
             Log.HandlerFailed(logger, e, message.MessageId, message.DeliveryCount);
-            return new Failure(string.Concat(e.Message.EnumerateRunes().Take(NackRequest.MaxReasonLength)));
+            return new Failure(e.Message, options.RetryDelay);
         }
 
         // A handler may react to its cancelled token by returning early. The service would still accept an ack during the lease's
         // margin, and the unfinished message would be lost.
-        return lease.IsHeld ? null : s_lost;
+        return lease.IsHeld ? null : s_lost with { Delay = options.RetryDelay };
     }
 
     private Call Ack(MessageReply message) => Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
 
     private Call Nack(MessageReply message, Failure failure)
     {
-        TimeSpan? delay = failure.Delay ?? options.RetryDelay;
         var request = new NackRequest
         {
             LeaseIds = [message.LeaseId],
-            DelayMs = (long?)delay?.TotalMilliseconds,
+            Outcome = failure.Outcome,
+            DelayMs = (long?)failure.Delay?.TotalMilliseconds,
             Reason = failure.Reason,
         };
         return Call.EndLease($"{path}/nack", request);
@@ -256,7 +276,8 @@ internal sealed partial class QueueConsumer(
     /// <summary>Why a message is returned to the queue.</summary>
     /// <param name="Reason">The text for the message's delivery history.</param>
     /// <param name="Delay">Overrides the delay before the next delivery.</param>
-    private sealed record Failure(string Reason, TimeSpan? Delay = null);
+    /// <param name="Outcome">How the delivery counts.</param>
+    private sealed record Failure(string Reason, TimeSpan? Delay = null, NackOutcome Outcome = NackOutcome.Failed);
 
     private static partial class Log
     {
@@ -279,5 +300,8 @@ internal sealed partial class QueueConsumer(
             "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it and returning the message to the queue."
         )]
         internal static partial void HandlerCancelled(ILogger logger, string id);
+
+        [LoggerMessage(5, LogLevel.Warning, "The handler rejected message {Id}. Making it a dead letter.")]
+        internal static partial void Rejected(ILogger logger, Exception failure, string id);
     }
 }

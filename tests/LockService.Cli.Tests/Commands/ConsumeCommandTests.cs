@@ -63,6 +63,56 @@ public sealed class ConsumeCommandTests(ServiceFixture service)
         await Eventually.TrueAsync("the message is returned", async () => await client.Queues.GetAsync("signalled") is { Delayed: 1 });
     }
 
+    [Fact]
+    public async Task Command_gets_the_trace_and_the_group_and_chooses_the_outcome_with_its_exit_code()
+    {
+        const string Trace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01";
+        await using LockServiceClient client = service.NewClient();
+        string[] enqueue = ["queue", "enqueue", "outcomes", "65", "--group-id", "ada", "--deduplication-key", "a"];
+        await using var producer = Lockctl.Start(service.Address, [$"TRACEPARENT={Trace}"], enqueue);
+        Assert.Equal((0, ""), (await producer.EndAsync(), await producer.Errors));
+        Assert.Contains("dropped as a duplicate", (await Lockctl.RunAsync(service.Address, enqueue)).Errors, StringComparison.Ordinal);
+        await client.Queues.EnqueueAsync("outcomes", 75);
+        await client.Queues.EnqueueAsync("outcomes", 1);
+
+        await using var worker = Lockctl.Start(
+            service.Address,
+            ["TRACEPARENT=inherited"],
+            [
+                "queue",
+                "consume",
+                "outcomes",
+                "--retry-delay",
+                "1h",
+                "--",
+                "sh",
+                "-c",
+                "echo $LOCKSERVICE_GROUP_ID $TRACEPARENT; exit $(cat)",
+            ]
+        );
+        await Eventually.TrueAsync("all are settled", async () =>
+            await client.Queues.GetAsync("outcomes") is { DeadLettered: 1, Delayed: 2 }
+        );
+        await worker.SignalAsync("TERM");
+
+        Assert.Equal($"ada {Trace}", (await worker.Output).Trim());
+        string delayed = (await Lockctl.RunAsync(service.Address, "queue", "messages", "outcomes", "--state", "delayed")).Output;
+        Assert.Matches(@" 0 +released +The command exited with code 75\.", delayed);
+        Assert.Matches(@" 1 +failed +The command exited with code 1\.", delayed);
+    }
+
+    [Fact]
+    public async Task Nack_can_reject_a_message()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAsync("rejected", 1);
+        string lease = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "rejected")).Output.Split('\t')[0];
+
+        Assert.Equal((0, "", ""), await Lockctl.RunAsync(service.Address, "queue", "nack", "rejected", lease, "--outcome", "rejected"));
+
+        Assert.True(await client.Queues.GetAsync("rejected") is { DeadLettered: 1 });
+    }
+
     [Theory]
     [InlineData("exit 0")]
     [InlineData(":")]

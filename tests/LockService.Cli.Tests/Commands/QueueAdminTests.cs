@@ -15,10 +15,11 @@ public sealed class QueueAdminTests(ServiceFixture service)
     public async Task Queue_is_administered_with_lockctl()
     {
         await using LockServiceClient client = service.NewClient();
-        IReadOnlyList<string> ids = await client.Queues.EnqueueAllAsync(
+        IReadOnlyList<EnqueueResult> sent = await client.Queues.EnqueueAllAsync(
             "by-hand",
             [Message("1"), Message("2"), Message("3"), Message("4") with { DelayMs = 600_000 }]
         );
+        string[] ids = [.. sent.Select(message => message.MessageId)];
 
         Assert.Equal("paused, 3 ready", await RunAsync("pause", "by-hand", "--reason", "the mail server is down"));
         Assert.True((await client.Queues.GetAsync("by-hand"))!.Paused);
@@ -38,6 +39,12 @@ public sealed class QueueAdminTests(ServiceFixture service)
             return output;
         }
     }
+
+    [Theory]
+    [InlineData("queue purge q --state 7")]
+    [InlineData("queue nack q lease --outcome 7")]
+    public async Task Number_in_place_of_a_word_is_a_usage_error(string command) =>
+        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, command.Split(' '))).ExitCode);
 
     private static NewMessage Message(string body) => new() { Body = new JsonText(System.Text.Encoding.UTF8.GetBytes(body)) };
 }

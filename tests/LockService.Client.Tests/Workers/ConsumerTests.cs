@@ -68,6 +68,49 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
         Assert.DoesNotContain("delayMs", Assert.Single(requests.Nacks), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("released", "delayed", 0)]
+    [InlineData("rejected", "dead", 1)]
+    [InlineData("failed", "delayed", 1)]
+    public async Task Exception_of_the_handler_chooses_the_outcome_and_may_have_a_long_reason(string outcome, string state, int deliveries)
+    {
+        await _client.Queues.EnqueueAsync(_queue, 1, new EnqueueOptions { GroupId = "ada" });
+
+        await _client.Queues.ConsumeAsync(
+            _queue,
+            async (message, _) =>
+            {
+                await _stop.CancelAsync();
+                string reason = string.Concat(Enumerable.Repeat($"in group {message.GroupId}\n", 300));
+                throw outcome switch
+                {
+                    "released" => new ReleaseMessageException(TimeSpan.FromHours(1), reason),
+                    "rejected" => new RejectMessageException(reason),
+                    _ => new IOException(reason),
+                };
+            },
+            new ConsumerOptions { RetryDelay = TimeSpan.FromHours(1) },
+            _stop.Token
+        );
+
+        QueueMessageReply stored = await _client.Queues.Messages.ListAsync(_queue, state).SingleAsync();
+        DeliveryReply delivery = Assert.Single(stored.Deliveries);
+        Assert.Equal(deliveries, stored.DeliveryCount);
+        Assert.Equal(outcome, delivery.Ended.ToString(), ignoreCase: true);
+        Assert.Contains("in group ada", delivery.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Enqueue_reports_a_dropped_duplicate()
+    {
+        var options = new EnqueueOptions { DeduplicationKey = "order-7" };
+
+        EnqueueResult first = await _client.Queues.EnqueueAsync(_queue, 1, options);
+
+        Assert.False(first.IsDuplicate);
+        Assert.Equal(first with { IsDuplicate = true }, await _client.Queues.EnqueueAsync(_queue, 1, options));
+    }
+
     [Fact]
     public async Task Failed_message_is_delayed_in_a_queue_with_default_settings()
     {
@@ -115,7 +158,10 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
         await _client.Queues.EnqueueAsync(_queue, 1);
         var options = new ConsumerOptions { ShutdownTimeout = TimeSpan.Zero };
 
-        await StopWhenAsync(_client.Queues.ConsumeAsync(_queue, (_, _) => never.Task, options, _stop.Token), queue => queue.Leased == 1);
+        await Eventually.CompletesAsync(
+            "the consumer stops",
+            _client.Queues.ConsumeAsync(_queue, (_, _) => Task.WhenAll(_stop.CancelAsync(), never.Task), options, _stop.Token)
+        );
 
         Assert.True(await _client.Queues.GetAsync(_queue) is { Ready: 1, Leased: 0 });
     }
@@ -181,7 +227,7 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
     }
 
     [Fact]
-    public async Task Message_leased_just_as_the_consumer_is_cancelled_is_processed_and_not_left_invisible()
+    public async Task Message_leased_just_as_the_consumer_is_cancelled_is_released_without_running_the_handler()
     {
         using var requests = new Interceptor { CancelOnDelivery = _stop };
         // The clock stands still, so the consumer's attempt to recover the message cannot time out.
@@ -190,7 +236,7 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
 
         await client.Queues.ConsumeAsync(_queue, (_, _) => Task.CompletedTask, null, _stop.Token);
 
-        Assert.True(await client.Queues.GetAsync(_queue) is { Ready: 0, Leased: 0, Delayed: 0 });
+        Assert.Equal(0, (await client.Queues.Messages.ListAsync(_queue).SingleAsync()).DeliveryCount);
     }
 
     /// <summary>Starts a consumer whose handler returns normally, but only when it is cancelled.</summary>
