@@ -82,6 +82,8 @@ internal sealed class ServerCore : IDisposable
 
     internal int NodeCount => _tree.Count;
 
+    internal int WatchCount => _watches.Data.Count + _watches.Children.Count;
+
     /// <inheritdoc cref="DataTree.Bytes"/>
     internal long TreeBytes => _tree.Bytes;
 

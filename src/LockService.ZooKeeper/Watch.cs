@@ -46,9 +46,11 @@ public readonly record struct WatchEvent(WatchEventType Type, string Path);
 public sealed class Watch : IDisposable
 {
     private readonly TaskCompletionSource<WatchEvent> _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Action<Watch>? _release;
+    private Action<Watch, bool>? _release;
 
-    internal Watch(string path) => Path = path;
+    /// <param name="path">The watched path, without the chroot.</param>
+    /// <param name="release">Called once, with the argument of the first <see cref="Release"/>.</param>
+    internal Watch(string path, Action<Watch, bool> release) => (Path, _release) = (path, release);
 
     /// <summary>The watched path, without the chroot.</summary>
     public string Path { get; }
@@ -59,12 +61,18 @@ public sealed class Watch : IDisposable
     /// </summary>
     public Task<WatchEvent> Changed => _changed.Task;
 
-    /// <summary>Removes the watch from this client without contacting the server, which keeps it until the znode next changes.</summary>
-    public void Dispose() => Interlocked.Exchange(ref _release, null)?.Invoke(this);
+    /// <summary>
+    /// Removes a watch that has not fired. It is removed from the server in the background, once this client has no other watch on the path.
+    /// </summary>
+    public void Dispose() => Release(mayBeOnServer: true);
 
-    internal void OnDispose(Action<Watch> release) => _release = release;
+    internal void Release(bool mayBeOnServer) => Interlocked.Exchange(ref _release, null)?.Invoke(this, mayBeOnServer);
 
-    internal void Complete(WatchEventType type) => _changed.TrySetResult(new WatchEvent(type, Path));
+    internal void Complete(WatchEventType type, bool isSpurious = false)
+    {
+        Release(mayBeOnServer: isSpurious);
+        _changed.TrySetResult(new WatchEvent(type, Path));
+    }
 }
 
 /// <summary>The result of a read that also set a watch.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using LockService.ZooKeeper;
 
 namespace LockService.Testing;
@@ -49,6 +50,14 @@ public abstract class TestServer : IAsyncDisposable
     {
         await StopAsync();
         await StartAsync();
+    }
+
+    /// <summary>Asks the server how many watches it holds for all of its clients.</summary>
+    public async Task<int> CountWatchesAsync()
+    {
+        using var timeout = new CancellationTokenSource(Eventually.DefaultDeadline, TimeProvider.System);
+        string[] words = (await FourLetterWord.AskAsync(new ServerName("127.0.0.1", Port), "mntr", null, timeout.Token)).Split();
+        return int.Parse(words[Array.IndexOf(words, "zk_watch_count") + 1], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Ends a client's session, as an expiry would. Its ephemeral znodes are gone when this returns.</summary>

@@ -98,13 +98,11 @@ public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
         proxy.Stall(ProxyDirections.ToClient);
         Task<Watched<NodeData>?> read = client.WatchDataAsync("/n");
         Task removed = persistent.RemoveAsync();
-        await Eventually.TrueAsync("both requests were sent", () =>
-            proxy.Requests.Any(request => request.Kind == RequestKind.RemoveWatches)
-        );
         proxy.Resume();
-
         await removed;
-        await AssertFires(WatchEventType.NodeDataChanged, (await read)!.Watch);
+        await client.DeleteAsync("/n");
+
+        await AssertFires(WatchEventType.NodeDeleted, (await read)!.Watch);
     }
 
     private static byte[] Throttled(byte[] reply) => [.. reply[..12], 0xff, 0xff, 0xff, 0x81];

@@ -99,14 +99,17 @@ public abstract class WatchTests(ZooKeeperFixture zookeeper)
     [Fact]
     public async Task Notification_for_a_disposed_watch_is_ignored()
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using (Watch watch = (await client.WatchExistsAsync("/n")).Watch)
-        {
-            // Dispose removes the watch only locally, so the server still sends the notification.
-        }
+        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        Watch watch = (await client.WatchExistsAsync("/n")).Watch;
+        proxy.Stall(ProxyDirections.ToClient);
+        Task created = client.CreateAsync("/n");
 
-        await client.CreateAsync("/n");
+        watch.Dispose();
+        proxy.Resume();
+        await created;
 
+        Assert.False(watch.Changed.IsCompleted);
         Assert.NotNull(await client.ExistsAsync("/n"));
         Assert.Equal(SessionState.Connected, client.Status.State);
     }

@@ -30,6 +30,9 @@ internal sealed class WatchTable
 
     internal WatchTable() => _watchersBySpan = _watchers.GetAlternateLookup<ReadOnlySpan<char>>();
 
+    /// <summary>The number of pairs of a path and a connection that watches it.</summary>
+    internal int Count { get; private set; }
+
     internal void Add(string path, ClientConnection connection, WatchModes mode)
     {
         if (!_watchers.TryGetValue(path, out Dictionary<ClientConnection, WatchModes>? watchers))
@@ -117,12 +120,14 @@ internal sealed class WatchTable
                 }
 
                 paths.Add(path);
+                Count++;
             }
 
             return;
         }
 
         watchers.Remove(connection);
+        Count--;
         if (watchers.Count == 0)
         {
             _watchers.Remove(path);

@@ -50,14 +50,6 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    internal bool IsWanted(string serverPath)
-    {
-        lock (_gate)
-        {
-            return _wanted.ContainsKey(serverPath);
-        }
-    }
-
     /// <summary>Whether the server will hold a persistent watch on the path once it has executed all requests sent so far.</summary>
     internal bool IsRegistered(string serverPath)
     {

@@ -16,7 +16,7 @@ internal abstract class WatchChange
     /// <summary>
     /// Called when the request succeeded. <paramref name="kept"/> is the kind of watch that the server registered, if any.
     /// </summary>
-    internal abstract void Done(WatchKind? kept);
+    internal virtual void Done(WatchKind? kept) { }
 
     /// <summary>Called when the server rejected the request.</summary>
     internal virtual void Rejected() { }
@@ -40,13 +40,14 @@ internal sealed class OneShotWatching(WatchTable table, WatchKind asked, string 
     {
         if (kept is not { } kind)
         {
+            watch.Release(mayBeOnServer: false);
             return;
         }
 
         table.Add(kind, serverPath, watch);
 
         // The read was sent without its watch flag, because a persistent watch on the path was expected to report the changes. That
-        // persistent watch was rejected or removed while the read was in flight, so the server will not report them. Fire the path's
+        // persistent watch was rejected while the read was in flight, so the server will not report them. Fire the path's
         // one-shot watches now, so that their callers read again instead of waiting forever.
         if (!_asks && table.NeedsWatchFlag(kind, serverPath))
         {
@@ -54,7 +55,7 @@ internal sealed class OneShotWatching(WatchTable table, WatchKind asked, string 
         }
     }
 
-    internal override void Abandoned() => watch.Dispose();
+    internal override void Abandoned() => table.Remove(serverPath, watch);
 }
 
 /// <summary>A request that adds a persistent watch.</summary>
@@ -75,18 +76,8 @@ internal sealed class PersistentWatching(WatchTable table, string serverPath, Pe
     internal override void Rejected() => table.Persistent.NoteRejected(serverPath, watch);
 }
 
-/// <summary>
-/// A removeWatches request. It removes a watch from the server that, when the request was queued, none of this client's watches needed any
-/// more.
-/// </summary>
+/// <summary>A request that removes all of this connection's watches on a path from the server.</summary>
 internal sealed class WatchRemoval(WatchTable table, string serverPath) : WatchChange
 {
     internal override void Writing() => table.Persistent.NoteRemoved(serverPath);
-
-    /// <summary>
-    /// Handles a race: a read that was in flight when this removal was queued may have set a new one-shot watch on the path, which the
-    /// server has now removed too. Fires the path's one-shot watches, so that their callers read again instead of
-    /// waiting forever.
-    /// </summary>
-    internal override void Done(WatchKind? kept) => table.Wake(serverPath);
 }

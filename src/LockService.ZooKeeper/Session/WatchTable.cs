@@ -40,8 +40,20 @@ internal sealed class WatchTable
 
             watches.Add(watch);
         }
+    }
 
-        watch.OnDispose(w => Remove(kind, serverPath, w));
+    internal void Remove(string serverPath, Watch watch)
+    {
+        lock (_gate)
+        {
+            foreach (WatchKind kind in s_all)
+            {
+                if (_watches.TryGetValue((kind, serverPath), out List<Watch>? watches) && watches.Remove(watch) && watches.Count == 0)
+                {
+                    _watches.Remove((kind, serverPath));
+                }
+            }
+        }
     }
 
     /// <summary>
@@ -52,7 +64,7 @@ internal sealed class WatchTable
     {
         foreach (WatchKind kind in Matching(type))
         {
-            Fire(kind, serverPath, type);
+            Fire(kind, serverPath, type, isSpurious: false);
         }
 
         foreach (PersistentWatch watch in Persistent.Matching(type, serverPath))
@@ -67,30 +79,20 @@ internal sealed class WatchTable
     /// </summary>
     internal bool NeedsWatchFlag(WatchKind kind, string serverPath) => kind == WatchKind.Child || !Persistent.IsRegistered(serverPath);
 
-    /// <summary>Whether the server holds a persistent watch on the path that none of the client's watches needs.</summary>
-    internal bool HasUnneededRegistration(string serverPath)
-    {
-        lock (_gate)
-        {
-            return Persistent.IsRegistered(serverPath)
-                && !Persistent.IsWanted(serverPath)
-                && !Array.Exists(s_all, kind => _watches.ContainsKey((kind, serverPath)));
-        }
-    }
-
     /// <summary>
     /// Fires a path's one-shot watches with a spurious event. Used when the server may no longer hold those watches, so that their callers
     /// read again instead of waiting for a notification that never comes.
     /// </summary>
     internal void Wake(string serverPath)
     {
-        Fire(WatchKind.Data, serverPath, WatchEventType.NodeDataChanged);
-        Fire(WatchKind.Exist, serverPath, WatchEventType.NodeCreated);
+        Fire(WatchKind.Data, serverPath, WatchEventType.NodeDataChanged, isSpurious: true);
+        Fire(WatchKind.Exist, serverPath, WatchEventType.NodeCreated, isSpurious: true);
         WakeChildWatches(serverPath);
     }
 
     /// <summary>Like <see cref="Wake"/>, but only for the watches on the list of children.</summary>
-    internal void WakeChildWatches(string serverPath) => Fire(WatchKind.Child, serverPath, WatchEventType.NodeChildrenChanged);
+    internal void WakeChildWatches(string serverPath) =>
+        Fire(WatchKind.Child, serverPath, WatchEventType.NodeChildrenChanged, isSpurious: true);
 
     /// <summary>Returns the watches to restore on a new connection.</summary>
     /// <remarks>
@@ -150,18 +152,7 @@ internal sealed class WatchTable
             _ => [],
         };
 
-    private void Remove(WatchKind kind, string serverPath, Watch watch)
-    {
-        lock (_gate)
-        {
-            if (_watches.TryGetValue((kind, serverPath), out List<Watch>? watches) && watches.Remove(watch) && watches.Count == 0)
-            {
-                _watches.Remove((kind, serverPath));
-            }
-        }
-    }
-
-    private void Fire(WatchKind kind, string serverPath, WatchEventType type)
+    private void Fire(WatchKind kind, string serverPath, WatchEventType type, bool isSpurious)
     {
         List<Watch>? fired;
         lock (_gate)
@@ -169,6 +160,6 @@ internal sealed class WatchTable
             _watches.Remove((kind, serverPath), out fired);
         }
 
-        fired?.ForEach(watch => watch.Complete(type));
+        fired?.ForEach(watch => watch.Complete(type, isSpurious));
     }
 }

@@ -41,12 +41,16 @@ internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueSto
 
     private async Task RunAsync()
     {
+        List<Watch> watches = [];
         while (ShouldContinue())
         {
-            List<Watch> watches = [];
             try
             {
-                (watches, QueueUpdate.Watched? seen) = await store.ReadAsync(WatchAsync, CancellationToken.None);
+                // Dispose the old watches after the new ones are set. Otherwise every round would remove a watch from the server only to
+                // set it again.
+                (List<Watch> next, QueueUpdate.Watched? seen) = await store.ReadAsync(WatchAsync, CancellationToken.None);
+                watches.ForEach(watch => watch.Dispose());
+                watches = next;
                 if (seen is null)
                 {
                     inbox.Signal();
@@ -64,11 +68,9 @@ internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueSto
                 // The dequeue loop reads the queue too, and reports any lasting failure to the requests.
                 await Task.Delay(s_checkInterval, clock);
             }
-            finally
-            {
-                watches.ForEach(watch => watch.Dispose());
-            }
         }
+
+        watches.ForEach(watch => watch.Dispose());
     }
 
     private bool ShouldContinue()
@@ -119,20 +121,31 @@ internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueSto
             return ([], null);
         }
 
-        Watched<NodeData>?[] watched = await Task.WhenAll(
+        Task<Watched<NodeData>?>[] reads =
+        [
             client.WatchDataAsync(tail.Tree.Tail, cancellationToken),
-            client.WatchDataAsync(tail.Tree.Returns, cancellationToken)
-        );
-        List<Watch> watches = [.. watched.OfType<Watched<NodeData>>().Select(node => node.Watch)];
-        if (watched is [{ } tailNode, { } returns])
+            client.WatchDataAsync(tail.Tree.Returns, cancellationToken),
+        ];
+        try
         {
+            if (await Task.WhenAll(reads) is not [{ } tailNode, { } returns])
+            {
+                queue.Invalidate(tail);
+                return ([], null);
+            }
+
             tail = VersionedTail.From(tail.Tree, tailNode.Value);
             queue.Update(tail);
-            return (watches, new QueueUpdate.Watched(client, tail, returns.Value.Stat.Version));
+            reads = [];
+            return ([tailNode.Watch, returns.Watch], new QueueUpdate.Watched(client, tail, returns.Value.Stat.Version));
         }
-
-        watches.ForEach(watch => watch.Dispose());
-        queue.Invalidate(tail);
-        return ([], null);
+        finally
+        {
+            // Dispose the watches that are not returned. One read may have set its watch although the other failed.
+            foreach (Task<Watched<NodeData>?> read in reads.Where(read => read.IsCompletedSuccessfully))
+            {
+                (await read)?.Watch.Dispose();
+            }
+        }
     }
 }

@@ -67,6 +67,8 @@ internal sealed class SimulatedServer
 
     internal bool IsUp => _core is not null;
 
+    internal int WatchCount => _core!.WatchCount;
+
     /// <summary>The record of all committed transactions.</summary>
     internal Witness Witness { get; } = new();
 

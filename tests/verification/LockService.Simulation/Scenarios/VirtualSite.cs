@@ -43,6 +43,9 @@ internal sealed class VirtualSite
     /// <summary>A separate ZooKeeper client, for inspecting znodes directly.</summary>
     internal ZooKeeperClient Observer { get; }
 
+    /// <summary>The number of watches that the server holds.</summary>
+    internal int WatchCount => _server.WatchCount;
+
     private string NextName => $"instance {_started.Count}";
 
     private InstanceLog NextLogs => new(NextName, _journal);
