@@ -114,7 +114,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
             }
         }
 
-        using IDisposable? reservation = await _admission.AdmitAsync(write, cancellationToken);
+        using IReservation? reservation = await _admission.AdmitAsync(write, cancellationToken);
         CommitPipeline pipeline = _collisions.Contains(write.Resource) ? _contended.MinBy(static candidate => candidate.Load)! : _common;
         long submittedAt = _clock.GetTimestamp();
         CommitResult result;
@@ -136,6 +136,11 @@ internal sealed class CommitPipelines : IAsyncDisposable
         if (write.IsConflict(result))
         {
             _collisions.RecordConflict(write.Resource);
+        }
+        else if (result.Error == ErrorCode.NoNode)
+        {
+            // The caller creates the missing directory and submits the data again. The client must not pay twice for that.
+            reservation?.RefundRate?.Invoke();
         }
 
         return result is { Error: ErrorCode.NodeExists, Part: not null }

@@ -35,6 +35,13 @@ internal enum QuotaClass
     IdempotencyRecord,
 }
 
+/// <summary>The capacity that one write holds while it is in flight.</summary>
+internal interface IReservation : IDisposable
+{
+    /// <summary>Takes back the bytes that the write has counted against the data rate; null if there are none.</summary>
+    Action? RefundRate { get; }
+}
+
 /// <summary>The callbacks through which <see cref="CommitPipelines"/> subjects every write to the quotas.</summary>
 /// <param name="AdmitAsync">
 /// Runs before the write enters a pipeline. Throws to reject it, or returns a reservation to dispose of afterwards.
@@ -46,7 +53,7 @@ internal enum QuotaClass
 /// Given the number of instances, returns this instance's budget in bytes for <see cref="RecentTransactions"/>.
 /// </param>
 internal sealed record WriteAdmission(
-    Func<AtomicWrite, CancellationToken, ValueTask<IDisposable?>> AdmitAsync,
+    Func<AtomicWrite, CancellationToken, ValueTask<IReservation?>> AdmitAsync,
     Action<AtomicWrite, long> OnCommitted,
     Func<int, long> RecentTransactionBytes
 );

@@ -33,11 +33,13 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
     private readonly Dictionary<string, Bucket> _accounts = [];
 
     /// <summary>Counts the bytes of a write, or rejects it and counts nothing.</summary>
+    /// <returns>An action that takes the bytes back.</returns>
     /// <exception cref="QuotaExceededException">A bucket is too full.</exception>
-    internal void Take(IReadOnlyList<WriteCost> costs)
+    internal Action Take(IReadOnlyList<WriteCost> costs)
     {
         long rate = limits.BytesPerSecond(instances.Total);
         long share = limits.ShareOf(rate);
+        List<(Bucket Bucket, double Bytes)> taken = [];
         lock (_gate)
         {
             _shared.Drain(rate);
@@ -58,12 +60,20 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
                 if (BucketOf(cost.Account) is { } own)
                 {
                     bytes = Math.Min(bytes, own.Free);
-                    own.Add(cost.RateBytes, mayOverfill: cost.IsRateLimited);
+                    taken.Add((own, own.Add(cost.RateBytes, mayOverfill: cost.IsRateLimited)));
                 }
 
-                _shared.Add(bytes, mayOverfill: cost.IsRateLimited);
+                taken.Add((_shared, _shared.Add(bytes, mayOverfill: cost.IsRateLimited)));
             }
         }
+
+        return () =>
+        {
+            lock (_gate)
+            {
+                taken.ForEach(static part => part.Bucket.Remove(part.Bytes));
+            }
+        };
     }
 
     private static void ThrowIfFull(Bucket? bucket, WriteCost cost, string what, string setting)
@@ -123,6 +133,14 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
             return TimeSpan.FromSeconds(Math.Max(0, excess) / Rate);
         }
 
-        internal void Add(double bytes, bool mayOverfill) => _level += mayOverfill ? bytes : Math.Min(bytes, Free);
+        /// <returns>The bytes that were added.</returns>
+        internal double Add(double bytes, bool mayOverfill)
+        {
+            double added = mayOverfill ? bytes : Math.Min(bytes, Free);
+            _level += added;
+            return added;
+        }
+
+        internal void Remove(double bytes) => _level = Math.Max(0, _level - bytes);
     }
 }

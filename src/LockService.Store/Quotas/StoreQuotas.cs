@@ -113,7 +113,7 @@ internal sealed class StoreQuotas
     /// <returns>The reservation, to be disposed of when the write has finished; null if nothing was reserved.</returns>
     /// <exception cref="QuotaExceededException">A limit would be exceeded.</exception>
     /// <exception cref="StoreUnavailableException">The current usage could not be read in time.</exception>
-    internal async ValueTask<IDisposable?> AdmitAsync(AtomicWrite write, CancellationToken cancellationToken)
+    internal async ValueTask<IReservation?> AdmitAsync(AtomicWrite write, CancellationToken cancellationToken)
     {
         if (!_instances.IsKnown)
         {
@@ -145,7 +145,7 @@ internal sealed class StoreQuotas
 
             if (costs.Exists(static cost => cost.RateBytes > 0))
             {
-                _rate.Take(costs);
+                reservation.RefundRate = _rate.Take(costs);
             }
 
             return reservation;
@@ -297,10 +297,11 @@ internal sealed class StoreQuotas
     /// </summary>
     private readonly record struct Quota(string What, long Limit, UsageMeter Total, UsageMeter? Own, string? Advice = null);
 
-    /// <summary>The capacity that one write holds while it is in flight.</summary>
-    private sealed class Reservation : IDisposable
+    private sealed class Reservation : IReservation
     {
         private List<(UsageMeter Meter, long Amount)>? _held;
+
+        public Action? RefundRate { get; set; }
 
         public void Dispose()
         {

@@ -127,6 +127,26 @@ public sealed class DataRateTests
             Assert.Equal([false, false, true, false], rejections.Select(rejection => rejection is not null));
         });
 
+    [Fact]
+    public Task Write_that_is_retried_for_a_missing_directory_counts_once() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            var value = new NewConfig(s_large, "application/octet-stream", "me", null);
+            int[] accepted = new int[2];
+            for (int round = 0; round < 2; round++)
+            {
+                await FillAsync(Greedy, i =>
+                {
+                    accepted[round] = i;
+                    return instance.Configuration.PutAsync($"k{round}-{i}", value, StateCondition.None, null);
+                });
+                await site.PassAsync(TimeSpan.FromSeconds(10));
+            }
+
+            Assert.Equal(accepted[1], accepted[0]);
+        });
+
     private static Coordination Start(VirtualSite site) => site.Start(options => options with { DataMegabytesPerSecond = 1 });
 
     private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance, byte[] body) =>
