@@ -1,6 +1,7 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview;
 using LockService.Store;
+using LockService.Store.Instances;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -49,6 +50,10 @@ internal sealed class TestInstances : IAsyncDisposable
         _started.Add(instance);
         return instance;
     }
+
+    internal async Task<bool> IsRegisteredAsync(Coordination instance) =>
+        await Observer.GetChildrenAsync("/lockservice/instances") is { } registered
+        && registered.Names.Select(InstanceRegistry.InstanceOf).Contains(instance.InstanceId);
 
     /// <inheritdoc cref="LockNodes.ContendersAsync"/>
     internal Task<IReadOnlyList<string>> ContendersAsync(string lockName) => Observer.ContendersAsync(lockName);

@@ -73,9 +73,7 @@ public sealed class UnobservedFailureTests
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination instance = instances.Start(proxy.ConnectString);
         // Wait for the registration, so that the injected faults hit the recipe's requests.
-        await Eventually.TrueAsync("the instance is registered", async () =>
-            await instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null
-        );
+        await Eventually.TrueAsync("the instance is registered", async () => await instances.IsRegisteredAsync(instance));
         LockRecipe other = instances.Start().Locks;
         LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 

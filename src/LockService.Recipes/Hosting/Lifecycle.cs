@@ -33,15 +33,14 @@ internal sealed class Lifecycle(ServiceProvider container)
         Get<InstanceMetrics>().AddTo(Get<Meter>());
 
         SessionManager sessions = Get<SessionManager>();
-        Get<InstanceLifetime>().Start(() => sessions.IsReady);
+        Get<InstanceLifetime>().Start(() => sessions.IsReady, () => sessions.IsSlow);
         Get<CommitPipelines>().Start();
         Get<TurnTaking>().Start();
         Get<RemoteGrantWatcher>().Start();
     }
 
     /// <summary>
-    /// Starts the work that belongs to no request. Most of it runs only on the elected instance, which is the live instance with the lowest
-    /// id.
+    /// Starts the work that belongs to no request. Most of it runs only on the elected instance (<see cref="InstanceRegistry"/>).
     /// </summary>
     internal void StartBackgroundTasks()
     {

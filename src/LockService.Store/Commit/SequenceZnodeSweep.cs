@@ -6,7 +6,7 @@ namespace LockService.Store.Commit;
 
 /// <summary>Deletes the sequence znodes (<see cref="SequenceZnode"/>) that crashed instances have left behind.</summary>
 /// <remarks>
-/// An instance that is missing from the registry may only be disconnected, and may still need its sequence znode to learn the outcome of a
+/// An instance that is missing from the registry may only be unready, and may still need its sequence znode to learn the outcome of a
 /// batch. So a znode is deleted only after this instance has seen it unchanged for <see cref="CoordinationOptions.IdempotencyRetention"/>.
 /// If its owner reconnects after that, the pipeline reports the outcome of its unfinished batch as unknown and continues with a new znode.
 /// </remarks>
@@ -23,7 +23,8 @@ internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipe
         // List the sequence znodes before the instances. In the opposite order, the znode of an instance that started between the two reads
         // would look like an orphan.
         IReadOnlyList<string> sequences = await store.GetNamesAsync(_parent, cancellationToken);
-        HashSet<string> instances = [.. await store.GetNamesAsync(InstanceRegistry.PathOf(options.Root), cancellationToken)];
+        IReadOnlyList<string> registered = await store.GetNamesAsync(InstanceRegistry.PathOf(options.Root), cancellationToken);
+        HashSet<string> instances = [.. registered.Select(InstanceRegistry.InstanceOf)];
         IEnumerable<string> orphans = sequences.Where(name => !instances.Contains(SequenceZnode.InstanceOf(name)));
         Dictionary<string, (long Zxid, long Since)> seen = [];
         foreach (string[] paths in orphans.Select(name => $"{_parent}/{name}").Chunk(ChunkSize))

@@ -10,7 +10,7 @@ namespace LockService.Store.Idempotency;
 
 /// <summary>
 /// Deletes idempotency records within a few seconds after their retention, never before it, and publishes the <see cref="RecordTotals"/>.
-/// It runs as one background loop on the elected instance, which is the live instance with the lowest id.
+/// It runs as one background loop on the elected instance.
 /// </summary>
 /// <remarks>
 /// <list type="number">

@@ -3,6 +3,18 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Instances;
 
+/// <summary>How well an instance can do the background work that the other instances depend on.</summary>
+internal enum InstanceHealth
+{
+    Healthy,
+
+    /// <summary>Within the last minute, the instance was slow or unready for 5 s, in one stretch or by flapping.</summary>
+    Slow,
+
+    /// <summary>The instance drains because it has stayed unready.</summary>
+    Unready,
+}
+
 /// <summary>The identity of this service instance, and the signals that it is draining or shutting down. Thread-safe.</summary>
 /// <remarks>
 /// A draining instance ends all waits and streams, so that their clients retry at another instance. It drains for good when it shuts down. It
@@ -10,9 +22,12 @@ namespace LockService.Store.Instances;
 /// </remarks>
 internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<InstanceLifetime> logger) : IAsyncDisposable
 {
-    /// <summary>How long the instance may be unready before it drains. A leader election in ZooKeeper takes less.</summary>
+    /// <summary>How long the instance may be unready or slow before its health changes. A leader election in ZooKeeper takes less.</summary>
     private static readonly TimeSpan s_unreadyLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long an instance still counts as slow after it has recovered. Each change of its health costs a run of all sweeps.</summary>
+    private static readonly TimeSpan s_probation = TimeSpan.FromMinutes(1);
 
     /// <summary>How long a drain waits for the write of a waiting request.</summary>
     internal static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
@@ -27,6 +42,12 @@ internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<Insta
 
     /// <summary>Checks are counted instead of time, so that a pause of this process does not count as time without ZooKeeper.</summary>
     private long _failedChecks;
+
+    /// <summary>Like <see cref="_failedChecks"/>, but includes slow checks. A good check only subtracts one, so that flapping adds up.</summary>
+    private long _slowChecks;
+    private TimeSpan _probationLeft;
+    private volatile InstanceHealth _health;
+    private CancellationTokenSource _healthChanged = new();
 
     /// <summary>A random id that is unique among the instances and new after every start.</summary>
     internal string Id { get; } = RandomSource.Hex(16);
@@ -46,10 +67,16 @@ internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<Insta
     /// </summary>
     internal CancellationToken DrainDeadline => _drainDeadline.Token;
 
-    /// <summary>Starts to check the instance's readiness.</summary>
-    internal void Start(Func<bool> isReady) => _loop.RunEvery(s_checkInterval, clock, _ =>
+    /// <summary>The instance's health, which a shutdown does not change.</summary>
+    internal InstanceHealth Health => _health;
+
+    /// <summary>Cancelled at the next change of <see cref="Health"/>. Read this token first, so that no change is missed.</summary>
+    internal CancellationToken HealthChanged => Volatile.Read(ref _healthChanged).Token;
+
+    /// <summary>Starts to check the instance's readiness and speed.</summary>
+    internal void Start(Func<bool> isReady, Func<bool> isSlow) => _loop.RunEvery(s_checkInterval, clock, _ =>
         {
-            Check(isReady());
+            Check(isReady(), isSlow());
             return Task.CompletedTask;
         });
 
@@ -62,18 +89,35 @@ internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<Insta
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    private void Check(bool isReady)
+    private void Check(bool isReady, bool isSlow)
     {
+        long limit = (long)(s_unreadyLimit / s_checkInterval);
         _failedChecks = isReady ? 0 : _failedChecks + 1;
-        if (isReady)
+        _slowChecks = Math.Clamp(_slowChecks + (isReady && !isSlow ? -1 : 1), 0, limit);
+        _probationLeft = _slowChecks == limit ? s_probation : _probationLeft - s_checkInterval;
+        InstanceHealth ifReady = _probationLeft > TimeSpan.Zero ? InstanceHealth.Slow : InstanceHealth.Healthy;
+        InstanceHealth health = _failedChecks >= limit ? InstanceHealth.Unready : ifReady;
+        if (health == _health || _stopping.IsCancellationRequested)
         {
-            Resume();
+            return;
         }
-        else if (_failedChecks * s_checkInterval >= s_unreadyLimit && !_draining.IsCancellationRequested)
+
+        if (health == InstanceHealth.Unready)
         {
             Log.Draining(logger, s_unreadyLimit.TotalSeconds);
             Drain();
         }
+        else if (_health == InstanceHealth.Unready)
+        {
+            Resume();
+        }
+        else if (health == InstanceHealth.Slow)
+        {
+            Log.Slow(logger);
+        }
+
+        _health = health;
+        Interlocked.Exchange(ref _healthChanged, new CancellationTokenSource()).Cancel();
     }
 
     private void Drain()
@@ -118,5 +162,12 @@ internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<Insta
 
         [LoggerMessage(71, LogLevel.Information, "This instance is ready again, and accepts waiting requests and event streams")]
         internal static partial void Resumed(ILogger logger);
+
+        [LoggerMessage(
+            72,
+            LogLevel.Information,
+            "ZooKeeper responds slowly to this instance, so a faster instance, if any, runs the cleanups"
+        )]
+        internal static partial void Slow(ILogger logger);
     }
 }

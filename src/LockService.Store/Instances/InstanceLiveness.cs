@@ -6,7 +6,7 @@ namespace LockService.Store.Instances;
 
 /// <summary>
 /// Tracks which instances are alive, so that the waiters of a dead instance can be dropped. Each instance has one ephemeral znode per
-/// session, and every waiter is stored with the name of that znode. When the instance dies or its session expires, the
+/// session, and every waiter is stored with the name of that znode. When the instance dies, stays unready or loses its session, the
 /// znode disappears and its waiters are no longer valid.
 /// </summary>
 /// <remarks>
@@ -20,7 +20,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
 {
     private readonly string _parent = PathOf(options.Root);
     private readonly Lock _gate = new();
-    private (ZooKeeperClient Client, Task<string> Name)? _own;
+    private (ZooKeeperClient Client, string Id, Task<string> Created)? _own;
 
     /// <summary>The parent of the instances' ephemeral znodes.</summary>
     internal static string PathOf(string root) => $"{root}/sessions";
@@ -31,21 +31,28 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
     {
         lock (_gate)
         {
-            if (_own is { Name.IsCompletedSuccessfully: true } own && own.Client.Status.State == SessionState.Connected)
+            if (_own is { Created.IsCompletedSuccessfully: true } own && own.Client.Status.State == SessionState.Connected)
             {
-                return own.Name;
+                return own.Created;
             }
         }
 
         return store.ReadAsync((client, token) => GetOwnIdAsync(client).WaitAsync(token), deadline);
     }
 
-    /// <summary>Forgets this instance's znode after it was deleted directly in ZooKeeper, so that the next call creates a new one.</summary>
-    internal void ForgetOwnId()
+    /// <summary>Forgets this instance's znode, which was or will be deleted, so that the next call creates a new one.</summary>
+    /// <returns>The znode's path; null if it has not been created.</returns>
+    internal string? ForgetOwnId()
     {
         lock (_gate)
         {
+            if (_own is not { Created.IsCompletedSuccessfully: true } own)
+            {
+                return null;
+            }
+
             _own = null;
+            return $"{_parent}/{own.Id}";
         }
     }
 
@@ -59,18 +66,20 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
     private Task<string> GetOwnIdAsync(ZooKeeperClient client)
     {
         TaskCompletionSource<string> name;
+        string id;
         lock (_gate)
         {
-            if (_own is { } own && own.Client == client && !own.Name.IsFaulted)
+            if (_own is { } own && own.Client == client && !own.Created.IsFaulted)
             {
-                return own.Name;
+                return own.Created;
             }
 
             name = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _own = (client, name.Task.MayBeAbandoned());
+            id = RandomSource.Hex(16);
+            _own = (client, id, name.Task.MayBeAbandoned());
         }
 
-        _ = CreateAsync(client, name);
+        _ = CreateAsync(client, id, name);
         return name.Task;
     }
 
@@ -78,9 +87,8 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
     /// Creates this instance's ephemeral znode under a new random name. If the reply is lost, the next call creates a second znode. The
     /// first is harmless, because no waiter refers to it and it disappears with the session.
     /// </summary>
-    private async Task CreateAsync(ZooKeeperClient client, TaskCompletionSource<string> made)
+    private async Task CreateAsync(ZooKeeperClient client, string name, TaskCompletionSource<string> made)
     {
-        string name = RandomSource.Hex(16);
         try
         {
             try

@@ -9,7 +9,7 @@ namespace LockService.Store.Sessions;
 /// <remarks>
 /// A surge of requests must not make every instance unready. So the probe bypasses the commit pipelines, and counts as late only if its task
 /// is still incomplete at the deadline. The ZooKeeper client sends and completes requests on threads of its own, so a starved thread pool
-/// delays the verdict but not the probe. One loop calls <see cref="RunAsync"/>; any thread may read <see cref="IsLate"/>.
+/// delays the verdict but not the probe. One loop calls <see cref="RunAsync"/>; any thread may read the properties.
 /// </remarks>
 /// <param name="storeDeadline">The deadline of a request.</param>
 /// <param name="changed">Called after <see cref="IsLate"/> has changed, with the timestamp at which the deciding probe was sent.</param>
@@ -20,12 +20,16 @@ internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
 
     private volatile bool _isLate;
+    private volatile bool _isSlow;
 
     /// <summary>The time in which a probe must commit. Never so short that the instance becomes unready before it could move.</summary>
     internal TimeSpan Deadline { get; } = storeDeadline > 2 * s_interval ? storeDeadline : 2 * s_interval;
 
     /// <summary>True from when a probe misses its deadline until a later probe commits in time.</summary>
     internal bool IsLate => _isLate;
+
+    /// <summary>Whether the latest probe took longer than <see cref="SlowServers.Limit"/>.</summary>
+    internal bool IsSlow => _isSlow;
 
     /// <summary>Sends one probe, and returns when the next is due.</summary>
     /// <exception cref="ZooKeeperException">The connection was lost, or the session has moved.</exception>
@@ -39,7 +43,9 @@ internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, 
 
     private async Task UpdateReadinessAsync(Task commit, long sentAt)
     {
-        await commit.WaitAsync(Deadline, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await commit.WaitAsync(SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _isSlow = !commit.IsCompleted;
+        await commit.WaitAsync(Deadline - SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_isLate ? commit.IsCompletedSuccessfully : !commit.IsCompleted)
         {
             _isLate = !_isLate;

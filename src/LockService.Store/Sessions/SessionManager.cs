@@ -90,7 +90,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
                 await Servers.CheckAsync(logsChanges: !log.IsReporting, stop);
                 await Task.Delay(ServerMonitor.Interval, clock, stop);
             });
-            _probing.RunAlways(s_checkPause, clock, async stop => await _probe.RunAsync(await ConnectedAsync(stop), stop));
+            StartProbing();
             _supervising.RunAlways(
                 s_checkPause,
                 clock,
@@ -105,6 +105,9 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     /// <summary>Whether this instance can be expected to commit a write in time. Any other time is an outage. Cheap enough to poll.</summary>
     internal bool IsReady => CanCommit() && Outages.Current is null;
+
+    /// <inheritdoc cref="CommitProbe.IsSlow"/>
+    internal bool IsSlow => _probe.IsSlow;
 
     /// <summary>Why the instance cannot use ZooKeeper, if waiting will not help; otherwise null.</summary>
     internal StoreRefusal? Refusal => IsConnected ? null : _refusal;
@@ -137,6 +140,10 @@ internal sealed partial class SessionManager : IAsyncDisposable
         ILoggerFactory logs,
         EndRestoredLeases? endLeases = null
     ) => new(options, clock, logs, endLeases);
+
+    /// <summary>Starts the <see cref="CommitProbe"/>. For a simulated store, a test that needs the probe calls this itself.</summary>
+    internal void StartProbing() =>
+        _probing.RunAlways(s_checkPause, _clock, async stop => await _probe.RunAsync(await ConnectedAsync(stop), stop));
 
     /// <summary>Waits for a connected client that may be used. If the stored layout is not supported, it waits until it is cancelled.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Store.Sweeping;
 
 /// <summary>
-/// The periodic cleanups that the elected instance (the live instance with the lowest id) runs. See <see cref="SweepRegistration"/>.
+/// The periodic cleanups that the elected instance runs. See <see cref="SweepRegistration"/>.
 /// </summary>
 /// <remarks>
 /// Each sweep has a loop of its own. In a common loop, the slowest sweep would set the pace for all, and the lease of a dead instance would

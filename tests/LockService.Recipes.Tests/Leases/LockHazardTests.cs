@@ -194,9 +194,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     {
         Coordination instance = _instances.Start(_proxy.ConnectString);
         // Wait for the registration, so that the injected faults hit the recipe's requests.
-        await Eventually.TrueAsync("the instance is registered", async () =>
-            await _instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null
-        );
+        await Eventually.TrueAsync("the instance is registered", async () => await _instances.IsRegisteredAsync(instance));
         return instance;
     }
 }

@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Expiry;
 
 /// <summary>
 /// Finds the leases and waiters that dead instances have left behind. It starts to track such leases, which would otherwise never expire,
-/// and removes such waiters. Only the instance with the lowest id runs it.
+/// and removes such waiters. Only the elected instance runs it.
 /// </summary>
 /// <remarks>
 /// A full sweep reads every resource. Afterwards this instance tracks every lease, including those that it grants later. As long as no
