@@ -24,9 +24,9 @@ x-zookeeper-environment: &zookeeper-environment
   ZOO_SERVERS: server.1=zookeeper1:2888:3888;2181 server.2=zookeeper2:2888:3888;2181 server.3=zookeeper3:2888:3888;2181
   # A server must never run in standalone mode, without a quorum.
   ZOO_STANDALONE_ENABLED: "false"
-  # Replace a frozen leader after 2 s (syncLimit), and allow a server 20 s to catch up (initLimit).
-  ZOO_TICK_TIME: 500
-  ZOO_INIT_LIMIT: 40
+  # Replace a frozen leader after 1 s (syncLimit), and allow a server 20 s to catch up (initLimit).
+  ZOO_TICK_TIME: 250
+  ZOO_INIT_LIMIT: 80
   ZOO_SYNC_LIMIT: 4
   ZOO_MAX_CLIENT_CNXNS: 0
   # Each server keeps an hour of writes. See docs/operations/deployment.md#disk-size.

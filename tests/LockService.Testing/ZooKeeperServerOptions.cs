@@ -31,6 +31,17 @@ public sealed record ZooKeeperServerOptions
     /// <summary>A directory of snapshots and logs that is copied into a new server's <c>version-2</c> directory. Default: none.</summary>
     public string? Snapshots { get; init; }
 
+    /// <summary>
+    /// Returns these options with the timeouts of the ensembles in <c>deploy/</c>. A stall of one second then causes an election, so use them
+    /// only where failover is the subject.
+    /// </summary>
+    public ZooKeeperServerOptions WithShippedTimeouts() =>
+        this with
+        {
+            TickTimeMs = 250,
+            Config = new Dictionary<string, string>(Config) { ["syncLimit"] = "4", ["initLimit"] = "80" },
+        };
+
     /// <summary>Copies <see cref="Snapshots"/> into the data directory before the first start.</summary>
     internal void CopySnapshots(string dataDirectory)
     {

@@ -17,8 +17,6 @@ internal sealed class BackingStore(ZooKeeperEnsemble? ensemble) : IAsyncDisposab
         // Restore the production defaults that the test servers change. Above all, sync each transaction to disk before responding.
         var options = new ZooKeeperServerOptions
         {
-            TickTimeMs = 500,
-            Config = new Dictionary<string, string> { ["syncLimit"] = "4" },
             JvmArguments = ["-Xms1g", $"-Xmx{heapGiB}g"],
             SystemProperties = new Dictionary<string, string>
             {
@@ -28,7 +26,7 @@ internal sealed class BackingStore(ZooKeeperEnsemble? ensemble) : IAsyncDisposab
                 ["zookeeper.nio.numWorkerThreads"] = "0",
                 ["zookeeper.commitProcessor.numWorkerThreads"] = "0",
             },
-        };
+        }.WithShippedTimeouts();
         return new BackingStore(kind == StoreKind.ZooKeeper ? await ZooKeeperEnsemble.StartNewAsync(options) : null);
     }
 

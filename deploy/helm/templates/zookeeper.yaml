@@ -67,9 +67,9 @@ spec:
                 server.3={{ $name }}-2.{{ $name }}:2888:3888;2181
             # A server must never run in standalone mode, without a quorum.
             - { name: ZOO_STANDALONE_ENABLED, value: "false" }
-            # Replace a frozen leader after 2 s (syncLimit), and allow a server 20 s to catch up (initLimit).
-            - { name: ZOO_TICK_TIME, value: "500" }
-            - { name: ZOO_INIT_LIMIT, value: "40" }
+            # Replace a frozen leader after 1 s (syncLimit), and allow a server 20 s to catch up (initLimit).
+            - { name: ZOO_TICK_TIME, value: "250" }
+            - { name: ZOO_INIT_LIMIT, value: "80" }
             - { name: ZOO_SYNC_LIMIT, value: "4" }
             - { name: ZOO_MAX_CLIENT_CNXNS, value: "0" }
             - { name: ZOO_AUTOPURGE_SNAPRETAINCOUNT, value: "3" }

@@ -6,7 +6,7 @@ namespace LockService.Store.Requests;
 /// <remarks>
 /// A linearizable read costs a transaction in ZooKeeper, which concurrent reads share. A stale read only waits until its server has caught
 /// up with the server that it takes to be the leader. If that leader has been deposed, the read can miss the writes of the last
-/// <c>syncLimit</c> × <c>tickTime</c>, which is 2 s with the shipped configurations.
+/// <c>syncLimit</c> × <c>tickTime</c>, which is 1 s with the shipped configurations.
 /// </remarks>
 public static class ReadConsistency
 {

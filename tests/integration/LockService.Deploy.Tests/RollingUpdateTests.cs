@@ -19,9 +19,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _ensemble = await ZooKeeperEnsemble.StartNewAsync(
-            new ZooKeeperServerOptions { Config = new Dictionary<string, string> { ["syncLimit"] = "4" } }
-        );
+        _ensemble = await ZooKeeperEnsemble.StartNewAsync(new ZooKeeperServerOptions().WithShippedTimeouts());
         _cluster = new BalancedCluster(_ensemble);
         _prompt = new RetryingCaller(_cluster.Address);
         _waiting = new RetryingCaller(_cluster.Address);

@@ -26,7 +26,9 @@ internal sealed class FaultRun(FaultRunOptions options)
     {
         string assembly = options.UpgradeFrom ?? options.Assembly;
         await using FaultCluster cluster = await (
-            options.IsEmbedded ? FaultCluster.StartEmbeddedAsync(assembly) : FaultCluster.StartAsync(assembly, beginsCalm: true)
+            options.IsEmbedded
+                ? FaultCluster.StartEmbeddedAsync(assembly)
+                : FaultCluster.StartAsync(assembly, beginsCalm: true, hasShippedTimeouts: true)
         );
         await cluster.StartIdleAsync();
         Replicas? replicas = options.IsEmbedded ? null : new Replicas(cluster);

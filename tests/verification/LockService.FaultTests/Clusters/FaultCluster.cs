@@ -100,12 +100,17 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// <param name="sessionTimeoutMs">The ZooKeeper session timeout of the instances.</param>
     /// <param name="instances">The number of instances.</param>
     /// <param name="config">Additional <c>zoo.cfg</c> settings. They override the defaults.</param>
+    /// <param name="hasShippedTimeouts">
+    /// Whether ZooKeeper fails over as fast as in production. A test that stages one fault cannot tolerate the elections that this causes on
+    /// a stalling machine.
+    /// </param>
     internal static async Task<FaultCluster> StartAsync(
         string assembly,
         bool beginsCalm = false,
         int sessionTimeoutMs = Instance.ShortSessionTimeoutMs,
         int instances = Size,
-        IReadOnlyDictionary<string, string>? config = null
+        IReadOnlyDictionary<string, string>? config = null,
+        bool hasShippedTimeouts = false
     )
     {
         var between = new Dictionary<(int, int), List<Link>>();
@@ -139,6 +144,7 @@ internal sealed class FaultCluster : IAsyncDisposable
                 ["zookeeper.serializeLastProcessedZxid.enabled"] = "false",
             },
         };
+        options = hasShippedTimeouts ? options.WithShippedTimeouts() : options;
         ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(beginsCalm ? options : NearRollOver(options), Route);
         foreach (ZooKeeperServer server in ensemble.Servers)
         {
