@@ -8,16 +8,16 @@ import (
 	"example.com/lockservice/lockservice/clients/go"
 )
 
-func TestCancellationAsTheGrantArrivesCancelsTheMinimumHoldTime(t *testing.T) {
+func TestCancellationAsTheGrantArrivesReleasesTheLock(t *testing.T) {
 	t.Parallel()
 	p := newProxy(t)
 	p.set(0, time.Hour)
-	proxied, lock := connect(p.URL), client.Lock("cancelled-min-hold")
+	proxied, lock := connect(p.URL), client.Lock("cancelled-grant")
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	result := make(chan error)
 	go func() {
-		_, err := proxied.Lock("cancelled-min-hold").Acquire(waiting, &lockservice.LockOptions{MinHold: time.Hour})
+		_, err := proxied.Lock("cancelled-grant").Acquire(waiting, &lockservice.LockOptions{TTL: time.Hour})
 		result <- err
 	}()
 	eventually(t, "the lock is granted", func() bool { return must(lock.Get(ctx))(t).Held })

@@ -15,9 +15,6 @@ import (
 var (
 	// ErrLockHeld means that another client holds the lock.
 	ErrLockHeld = errors.New("the lock is held")
-	// ErrAlreadyRan means that a request with a MinHold came after, or waited for, a run of the job that ended normally. Do not retry it.
-	// [Error.Problem] has the owner and the fencingToken of that run, and availableInMs.
-	ErrAlreadyRan = errors.New("the job has already run")
 	// ErrNoPermits means that the semaphore has too few free permits.
 	ErrNoPermits = errors.New("too few permits are free")
 	// ErrNotElected means that another candidate is the leader.
@@ -62,7 +59,6 @@ const (
 
 var errorsByCode = map[string]error{
 	"lock-held":            ErrLockHeld,
-	"already-ran":          ErrAlreadyRan,
 	"no-permits":           ErrNoPermits,
 	"not-elected":          ErrNotElected,
 	"too-few-members":      ErrTooFewMembers,
@@ -129,13 +125,11 @@ func (e *Error) isTransient() bool {
 	return e.isInstanceFailure() || e.Code == codeInProgress || e.Code == codeOutcomeUnknown
 }
 
-// maySucceedWithin reports whether a rejected call may still succeed if it waits for the remaining time.
-func (e *Error) maySucceedWithin(remaining time.Duration) bool {
+// isWaitTimeout reports whether the wait of a request has elapsed at the service.
+func (e *Error) isWaitTimeout() bool {
 	switch e.Code {
 	case "lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members":
-		return remaining > 0
-	case "rate-limited":
-		return e.RetryAfter > 0 && e.RetryAfter < remaining
+		return true
 	default:
 		return false
 	}

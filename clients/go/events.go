@@ -69,7 +69,7 @@ func (r *requester) stream(ctx context.Context, call call, handle func(event Eve
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		rejection, _ := a.read(response, 0, func() {})
+		rejection, _ := a.read(response, 0)
 		return fail(parseProblem(baseURL, rejection))
 	}
 	var event Event

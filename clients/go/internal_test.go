@@ -64,22 +64,16 @@ func clientOf(t *testing.T, record func(path, body string)) *Client {
 	return client
 }
 
-func TestLostLockIsReleasedUnlessItHasAMinHold(t *testing.T) {
-	for minHold, expected := range map[time.Duration]int64{0: 1, time.Hour: 0} {
-		var releases atomic.Int64
-		client := clientOf(t, func(path, _ string) {
-			if strings.HasSuffix(path, "/release") {
-				releases.Add(1)
-			}
-		})
-		lose := func(_ context.Context, lease *Lease) error { return lease.end(ErrLeaseLost) }
-		if err := client.WithLock(context.Background(), "job", lose, &LockOptions{MinHold: minHold}); !errors.Is(err, ErrLeaseLost) {
-			t.Fatal(err)
+func TestLostLockIsReleased(t *testing.T) {
+	var releases atomic.Int64
+	client := clientOf(t, func(path, _ string) {
+		if strings.HasSuffix(path, "/release") {
+			releases.Add(1)
 		}
-		client.Close()
-		if releases.Load() != expected {
-			t.Errorf("With a MinHold of %v, %d releases were sent.", minHold, releases.Load())
-		}
+	})
+	lose := func(_ context.Context, lease *Lease) error { return lease.end(ErrLeaseLost) }
+	if err := client.WithLock(context.Background(), "job", lose); !errors.Is(err, ErrLeaseLost) || releases.Load() != 1 {
+		t.Errorf("%d releases were sent: %v", releases.Load(), err)
 	}
 }
 

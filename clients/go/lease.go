@@ -19,8 +19,6 @@ type Lease struct {
 	ttl   time.Duration
 	// route is the path of the request that acquired the lease.
 	route string
-	// hasMinHold is set for a lock whose release tells other clients that a job is done.
-	hasMinHold bool
 	// manager is nil for fake leases and for the leases of messages.
 	manager *leaseManager
 
@@ -107,7 +105,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 
 // Release releases the lease, and may be called more than once. It returns [ErrLeaseLost] if the lease had already been lost, in which case
 // the work may have overlapped with another holder's work. It returns [ErrClosed] if the client had been closed. An unreachable service is
-// not an error, because the lease then expires. A lost lock with a MinHold is left to expire, so that another client runs the job.
+// not an error, because the lease then expires.
 func (l *Lease) Release() error {
 	if l.beginRelease(ErrReleased) && l.manager != nil && !l.manager.release(l) {
 		l.setCause(ErrLeaseLost)
@@ -116,11 +114,6 @@ func (l *Lease) Release() error {
 		return err
 	}
 	return nil
-}
-
-// isInterruptedJob reports whether a release would count a job as done although it lost its lease.
-func (l *Lease) isInterruptedJob() bool {
-	return l.hasMinHold && l.Check() == ErrLeaseLost
 }
 
 func (l *Lease) timeUntilLoss() time.Duration {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 	"sync"
 	"time"
 )
@@ -62,20 +61,16 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 	defer m.begin()()
 	wait = longer(wait, 0)
 	call := leaseRequest(path, body, wait)
-	reopenPath := ""
-	if body["minHoldMs"] != nil {
-		reopenPath = strings.TrimSuffix(path, "acquire") + "release"
-	}
-	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, path, reopenPath) }
+	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, path) }
 	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
 		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
 			if result, err = m.requester.send(ctx, call); err == nil {
-				lease, err = m.hold(result, path, reopenPath != "")
+				lease, err = m.hold(result, path)
 			}
 			if lease != nil && (lease.Check() != nil || ctx.Err() != nil) {
 				// The caller has cancelled, or the response took so long that the lease has almost expired.
 				m.forget(lease)
-				m.releaseUnused(lease.ID(), lease.ttl, path, reopenPath)
+				m.releaseIDs([]string{lease.ID()}, lease.ttl, path)
 				lease = nil
 			} else if !errors.Is(err, ErrLeaseLost) {
 				// A retry gets ErrLeaseLost if an earlier attempt was granted a lease that has expired since.
@@ -93,19 +88,18 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 }
 
 // hold starts renewing the lease that a response grants. It returns nil if the response has none.
-func (m *leaseManager) hold(result response, route string, hasMinHold bool) (*Lease, error) {
+func (m *leaseManager) hold(result response, route string) (*Lease, error) {
 	var g grant
 	if err := result.decode(&g); err != nil || g.LeaseID == "" {
 		return nil, err
 	}
 	lease := &Lease{
-		id:         NewSecret(g.LeaseID),
-		ttl:        milliseconds(g.TTLMs),
-		route:      route,
-		hasMinHold: hasMinHold,
-		manager:    m,
-		token:      g.FencingToken,
-		expiry:     g.expiry(result.sentAt),
+		id:      NewSecret(g.LeaseID),
+		ttl:     milliseconds(g.TTLMs),
+		route:   route,
+		manager: m,
+		token:   g.FencingToken,
+		expiry:  g.expiry(result.sentAt),
 	}
 	m.renewer.add(lease)
 	return lease, nil
@@ -169,7 +163,7 @@ func (m *leaseManager) renew(ctx context.Context, lease *Lease) error {
 func (m *leaseManager) release(lease *Lease) bool {
 	defer m.begin()()
 	m.renewer.remove(lease)
-	return lease.isInterruptedJob() || m.releaseIDs([]string{lease.ID()}, lease.Remaining(), lease.route)
+	return m.releaseIDs([]string{lease.ID()}, lease.Remaining(), lease.route)
 }
 
 // releaseIDs releases leases, and stops retrying once they would have expired anyway. It returns false if the service reports that one of
@@ -186,25 +180,13 @@ func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration, route s
 }
 
 // releaseAbandoned releases a lease that may have been granted after the caller stopped waiting.
-func (m *leaseManager) releaseAbandoned(replay func() (response, error), route, reopenPath string) {
+func (m *leaseManager) releaseAbandoned(replay func() (response, error), route string) {
 	m.inBackground(func() {
 		var g grant
 		if result, err := replay(); err == nil && result.decode(&g) == nil && g.LeaseID != "" {
-			m.releaseUnused(g.LeaseID, milliseconds(g.TTLMs), route, reopenPath)
+			m.releaseIDs([]string{g.LeaseID}, milliseconds(g.TTLMs), route)
 		}
 	})
-}
-
-// releaseUnused releases a lease that the application never received. The reopenPath is set for a lock with a minimum hold time. A plain
-// release would keep such a lock unavailable until that time has passed, whereas reopening frees it at once.
-func (m *leaseManager) releaseUnused(id string, ttl time.Duration, route, reopenPath string) {
-	if reopenPath == "" {
-		m.releaseIDs([]string{id}, ttl, route)
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
-	defer cancel()
-	_ = m.requester.do(ctx, endLease(reopenPath, Object{"leaseId": id, "reopen": true}))
 }
 
 // inBackground runs a cleanup that close waits for.
@@ -239,7 +221,7 @@ func (m *leaseManager) close() {
 	var remaining time.Duration
 	for _, lease := range m.renewer.leases() {
 		m.renewer.remove(lease)
-		if lease.beginRelease(ErrClosed) && !lease.isInterruptedJob() {
+		if lease.beginRelease(ErrClosed) {
 			ids, remaining = append(ids, lease.ID()), longer(remaining, lease.Remaining())
 		}
 	}

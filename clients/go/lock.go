@@ -39,9 +39,6 @@ type LockOptions struct {
 	Mode LockMode
 	// LockDelay keeps the lock unavailable for this long after its lease has expired.
 	LockDelay time.Duration
-	// MinHold keeps the lock unavailable for this long after the grant, even if it is released earlier. A request with a MinHold waits
-	// only for a run that is still in progress, and fails with [ErrAlreadyRan] once that run has ended normally.
-	MinHold time.Duration
 	// MaxHold ends the lease after this long, regardless of renewals.
 	MaxHold time.Duration
 	// Metadata is visible to every client that reads the holders.
@@ -55,14 +52,9 @@ func (l *Lock) Acquire(ctx context.Context, options ...*LockOptions) (*Lease, er
 	return l.acquire(ctx, o, orDefault(o.Wait, Forever))
 }
 
-// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free. If the reason is
-// [ErrAlreadyRan], [errors.Is] finds both.
+// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free.
 func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
-	lease, err := l.acquire(ctx, optionsOf(options), 0)
-	if errors.Is(err, ErrAlreadyRan) {
-		err = withCause(ErrLockHeld, err)
-	}
-	return lease, err
+	return l.acquire(ctx, optionsOf(options), 0)
 }
 
 // WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context passed to work comes
@@ -85,20 +77,9 @@ func (c *Client) WithLock(ctx context.Context, name string, work func(context.Co
 func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (*Lease, error) {
 	body := omitZero(Object{
 		"owner": l.client.owner, "ttlMs": option("TTL", o.TTL), "mode": o.Mode, "metadata": o.Metadata,
-		"lockDelayMs": option("LockDelay", o.LockDelay), "minHoldMs": option("MinHold", o.MinHold),
-		"maxHoldMs": option("MaxHold", o.MaxHold),
+		"lockDelayMs": option("LockDelay", o.LockDelay), "maxHoldMs": option("MaxHold", o.MaxHold),
 	})
 	return l.client.leases.acquire(ctx, l.path("acquire"), body, wait)
-}
-
-// Reopen releases the lock and cancels the rest of its MinHold, for example because the job failed and another client should retry it.
-// If it fails, the lease is left to expire, which has the same effect.
-func (l *Lock) Reopen(ctx context.Context, lease *Lease) error {
-	err := l.client.leases.releaseWith(ctx, lease, endLease(l.path("release"), Object{"reopen": true}))
-	// An ordinary release, as in a deferred call, would count the job as done.
-	l.client.leases.renewer.remove(lease)
-	lease.beginRelease(ErrReleased)
-	return err
 }
 
 // Get returns the lock's holders and waiters.

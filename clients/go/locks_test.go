@@ -112,22 +112,6 @@ func TestManyWaitsBlockNeitherRenewalNorRelease(t *testing.T) {
 	}
 }
 
-func TestMinHoldKeepsLockUnavailableUnlessReopened(t *testing.T) {
-	t.Parallel()
-	lock := client.Lock("daily")
-	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{MinHold: time.Hour}))(t)
-	if err := lock.Reopen(ctx, lease); err != nil || lease.Check() == nil {
-		t.Error(err)
-	}
-	must(lock.TryAcquire(ctx, &lockservice.LockOptions{MinHold: time.Hour}))(t).Release()
-	if _, err := lock.TryAcquire(ctx); !errors.Is(err, lockservice.ErrLockHeld) {
-		t.Error(err)
-	}
-	daily := &lockservice.LockOptions{MinHold: time.Hour, Wait: timeout}
-	expectError(t, errorOf(lock.Acquire(ctx, daily)), lockservice.ErrAlreadyRan)
-	expectError(t, errorOf(lock.TryAcquire(ctx, daily)), lockservice.ErrLockHeld)
-}
-
 func TestCancellingParentEndsContextButKeepsLease(t *testing.T) {
 	t.Parallel()
 	calling, cancel := context.WithCancel(ctx)

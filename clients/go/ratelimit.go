@@ -36,7 +36,7 @@ func (c *Client) RateLimits(ctx context.Context, prefix string) ([]RateLimitStat
 	return list[RateLimitState](ctx, c.requester, "/v1/rate-limits", "prefix", prefix)
 }
 
-// Take consumes cost units. It fails with [ErrRateLimited] if they are not available within the wait, which may be [Forever].
+// Take consumes cost units. It fails with [ErrRateLimited] if they are not available within the wait, which is at most 100 s.
 func (r *RateLimit) Take(ctx context.Context, cost int, wait time.Duration) (RateLimitState, error) {
 	body := omitZero(Object{
 		"limit": r.rate.Limit, "windowMs": option("Window", r.rate.Window), "burst": r.rate.Burst,

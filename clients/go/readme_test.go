@@ -38,6 +38,56 @@ func TestReadmeProgramsRun(t *testing.T) {
 	}
 }
 
+// jobProgram surrounds the README's recipe. Its argument selects how the job ends. An interrupted job returns nil, which is the worst case.
+const jobProgram = `package main
+
+import ("context"; "errors"; "fmt"; "os"; "os/signal"; "syscall"; "time"; "example.com/lockservice/lockservice/clients/go")
+
+var client, _ = lockservice.New()
+
+func writeReport(ctx context.Context, _ int64) error {
+	fmt.Print("started")
+	switch os.Args[1] {
+	case "succeeds":
+		return nil
+	case "fails":
+		return errors.New("no paper")
+	case "panics":
+		panic("no paper")
+	case "is signalled":
+		syscall.Kill(os.Getpid(), syscall.SIGTERM)
+	case "is revoked":
+		client.Lock("nightly").ForceRelease(ctx, "")
+	}
+	<-ctx.Done()
+	return nil
+}
+
+func main() {
+	ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	RECIPE
+	if err != nil {
+		os.Exit(1)
+	}
+}`
+
+func TestReadmeJobIsDoneOnlyAfterItSucceeds(t *testing.T) {
+	t.Parallel()
+	recipe := string(regexp.MustCompile("done := [^`]*").Find(must(os.ReadFile("README.md"))(t)))
+	program := build(t, strings.Replace(jobProgram, "RECIPE", strings.ReplaceAll(recipe, `"report`, `"nightly`), 1))
+	for _, failure := range []string{"fails", "panics", "is signalled", "is revoked"} {
+		if output, err := exec.Command(program, failure).Output(); err == nil || string(output) != "started" {
+			t.Fatalf("The job that %s printed %q: %v", failure, output, err)
+		}
+	}
+	succeed := func() string { return string(must(exec.Command(program, "succeeds").Output())(t)) }
+	runs := strings.Count(succeed()+succeed(), "started")
+	// There are two periods if midnight has passed.
+	if periods := len(must(client.Counters(ctx, "nightly:"))(t)); runs == 0 || runs != periods {
+		t.Errorf("The job succeeded %d times in %d periods.", runs, periods)
+	}
+}
+
 // build compiles a program in a new module, and returns the path of the executable.
 func build(t *testing.T, source string) string {
 	const module = "example.com/lockservice/lockservice/clients/go"

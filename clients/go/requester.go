@@ -65,18 +65,18 @@ func (r *requester) send(ctx context.Context, call call) (result response, err e
 	return result, err
 }
 
-// sendWaiting sends a call that waits. The service rejects a request at once if it cannot succeed within maxWait, for example during a
-// long minimum hold time. A caller with a longer wait then starts again later.
+// sendWaiting sends a call that waits. A wait beyond maxWait can time out at the service if its resend is late, as after a suspension of
+// the process. The call then starts again.
 func (r *requester) sendWaiting(ctx context.Context, call call) (response, error) {
 	// The cap keeps sums of durations from overflowing.
 	call.wait = shorter(call.wait, Forever/4)
 	for end := now() + call.wait; ; call.wait = longer(end-now(), 1) {
 		result, err := r.sendWithKey(ctx, call)
 		var problem *Error
-		if call.wait <= maxWait || !errors.As(err, &problem) || !problem.maySucceedWithin(end-now()) {
+		if call.wait <= maxWait || !errors.As(err, &problem) || !problem.isWaitTimeout() || now() >= end {
 			return result, err
 		}
-		if err := sleep(ctx, shorter(longer(maxBackoff, problem.RetryAfter-resendInterval), end-now())); err != nil {
+		if err := sleep(ctx, shorter(maxBackoff, end-now())); err != nil {
 			return response{}, err
 		}
 	}
@@ -137,9 +137,6 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 		}
 		if result.isAmbiguous && call.needsKey && !call.isDuplicateHarmless {
 			recordExpiry = shorter(recordExpiry, sentAt+maxUnknownTime)
-			if call.wait > 0 && result.heartbeatAt != 0 {
-				recordExpiry = result.heartbeatAt + maxUnknownTime
-			}
 		}
 		if result.isAmbiguous && call.method != http.MethodGet {
 			detail := "the request may or may not have been applied: " + problem.Detail
@@ -164,7 +161,7 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 		}
 
 		waited += shorter(now()-result.sentAt, next.wait)
-		if result.isResendDue && r.recordClock() <= recordExpiry {
+		if result.isResendDue {
 			outage, backoff = nil, firstBackoff
 			continue
 		}
@@ -231,8 +228,6 @@ type attemptResult struct {
 	isResendDue bool
 	// hasTimedOut is set if the client ended the attempt because the instance was silent.
 	hasTimedOut bool
-	// heartbeatAt is the time of the last heartbeat on recordClock, or 0 if there was none.
-	heartbeatAt time.Duration
 }
 
 func (r *requester) attempt(ctx context.Context, baseURL string, call call, timeout time.Duration) attemptResult {
@@ -250,7 +245,7 @@ func (r *requester) attempt(ctx context.Context, baseURL string, call call, time
 	}
 	httpResponse, err := r.open(a, baseURL, call)
 	if err == nil {
-		result.response, err = a.read(httpResponse, result.sentAt, func() { result.heartbeatAt = r.recordClock() })
+		result.response, err = a.read(httpResponse, result.sentAt)
 	}
 	switch status := result.status; {
 	case err != nil:

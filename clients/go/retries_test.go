@@ -97,7 +97,7 @@ func TestDurationWithoutUnitIsRejectedWithItsNameAndValue(t *testing.T) {
 		err  error
 	}{
 		{"TTL", errorOf(c.Lock("x").Acquire(ctx, &lockservice.LockOptions{TTL: 30}))},
-		{"MinHold", errorOf(c.Lock("x").Acquire(ctx, &lockservice.LockOptions{MinHold: 30}))},
+		{"MaxHold", errorOf(c.Lock("x").Acquire(ctx, &lockservice.LockOptions{MaxHold: 30}))},
 		{"TTL", errorOf(c.Semaphore("x").Acquire(ctx, &lockservice.SemaphoreOptions{TTL: 30}))},
 		{"TTL", errorOf(c.Election("x").Campaign(ctx, &lockservice.ElectionOptions{TTL: 30}))},
 		{"TTL", c.Once("x").Get(ctx, nil, nil, &lockservice.OnceOptions{TTL: 30})},

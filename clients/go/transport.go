@@ -93,14 +93,10 @@ func (a *attempt) mayHaveBeenSent() bool {
 }
 
 // read reads a whole response. A heartbeat response consists of empty lines, a line with the real status and headers, and the real body.
-func (a *attempt) read(from *http.Response, sentAt time.Duration, onHeartbeat func()) (response, error) {
+func (a *attempt) read(from *http.Response, sentAt time.Duration) (response, error) {
 	defer from.Body.Close()
-	reader := a.track(from.Body)
 	hasHeartbeats := from.StatusCode == http.StatusAccepted && strings.Contains(from.Header.Get("Preference-Applied"), "heartbeat")
-	if hasHeartbeats {
-		reader = trackedReader{reader, onHeartbeat}
-	}
-	body, err := io.ReadAll(reader)
+	body, err := io.ReadAll(a.track(from.Body))
 	result := response{sentAt: sentAt, status: from.StatusCode, header: from.Header, body: body}
 	if err != nil || !hasHeartbeats {
 		return result, err

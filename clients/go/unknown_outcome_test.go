@@ -66,7 +66,7 @@ func TestHarmfulWriteIsRetriedOnlyWithin110SecondsOfUnknownOutcome(t *testing.T)
 	t.Parallel()
 	ctx := context.Background()
 	increment := func(c *Client) error { _, err := c.Counter("n").Increment(ctx, 1); return err }
-	take := func(c *Client) error { _, err := c.RateLimit("n", Rate{}).Take(ctx, 1, maxWait); return err }
+	take := func(c *Client) error { _, err := c.RateLimit("n", Rate{}).Take(ctx, 1, 100*time.Second); return err }
 	acquire := func(c *Client) error { _, err := c.Lock("n").Acquire(ctx); return err }
 	for name, test := range map[string]struct {
 		call     func(*Client) error
@@ -77,8 +77,7 @@ func TestHarmfulWriteIsRetriedOnlyWithin110SecondsOfUnknownOutcome(t *testing.T)
 		"beyond the limit":       {increment, []scriptedAttempt{{111 * time.Second, loseResponse}}, ErrOutcomeUnknown},
 		"from the first loss":    {increment, []scriptedAttempt{{time.Minute, loseResponse}, {time.Minute, loseResponse}}, ErrOutcomeUnknown},
 		"after a definite error": {increment, []scriptedAttempt{{time.Hour, reportOutage}, {time.Minute, loseResponse}}, nil},
-		"after a heartbeat":      {take, []scriptedAttempt{{5 * time.Minute, breakAfterHeartbeat}}, nil},
-		"without a heartbeat":    {take, []scriptedAttempt{{5 * time.Minute, loseResponse}}, ErrOutcomeUnknown},
+		"after a heartbeat":      {take, []scriptedAttempt{{time.Minute, breakAfterHeartbeat}, {time.Minute, loseResponse}}, ErrOutcomeUnknown},
 		"harmless":               {acquire, []scriptedAttempt{{time.Hour, loseResponse}}, nil},
 	} {
 		if err := test.call(scriptedClient(t, Forever, test.script...)); !errors.Is(err, test.expected) {
@@ -107,22 +106,4 @@ func TestTimeoutNearDeadlineDoesNotHideErrorOfService(t *testing.T) {
 	if problem := new(Error); !errors.As(err, &problem) || problem.Code != "store-unavailable" {
 		t.Error(err)
 	}
-}
-
-func TestLockThatCouldNotBeReopenedIsNotReleasedNormally(t *testing.T) {
-	t.Parallel()
-	reject := func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Retry-After", "3600")
-		reportOutage(w, r)
-	}
-	unexpected := func(_ http.ResponseWriter, r *http.Request) { t.Errorf("The client sent %s.", r.URL.Path) }
-	lock := scriptedClient(t, time.Minute, scriptedAttempt{0, succeed}, scriptedAttempt{0, reject}, scriptedAttempt{0, unexpected}).Lock("n")
-	lease, err := lock.TryAcquire(context.Background())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := lock.Reopen(context.Background(), lease); !errors.Is(err, ErrUnavailable) {
-		t.Error(err)
-	}
-	_ = lease.Release()
 }

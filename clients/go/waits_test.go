@@ -67,7 +67,7 @@ func TestWaitsRetryThroughOutageAnd429AndLogIt(t *testing.T) {
 			return c.Election("n").RunWhileLeader(ctx, func(context.Context, *lockservice.Lease) error { return nil })
 		},
 		"Counter":   func(c client) error { return errorOf(c.Counter("n").WaitForAtLeast(ctx, 1, forever)) },
-		"RateLimit": func(c client) error { return errorOf(c.RateLimit("n", lockservice.Rate{}).Take(ctx, 1, forever)) },
+		"RateLimit": func(c client) error { return errorOf(c.RateLimit("n", lockservice.Rate{}).Take(ctx, 1, timeout)) },
 		"Dequeue": func(c client) error {
 			return errorOf(c.Queue("n").Dequeue(ctx, &lockservice.DequeueOptions{Wait: forever}))
 		},

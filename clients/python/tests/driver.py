@@ -42,8 +42,6 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             await result(leases[name].lost.wait())
         case "release":
             await result(leases[name].release())
-        case "reopen":
-            await result(leases[name].reopen())
         case "transact":
             release = {"release": {"leaseId": leases[name].lease_id}}
             return {"succeeded": (await result(client.transaction([release]))).succeeded}

@@ -95,21 +95,6 @@ async def test_repeated_cancellation_as_the_grant_arrives_releases_the_lock(
 
 
 @async_test
-async def test_cancellation_as_the_grant_arrives_cancels_the_minimum_hold_time(
-    client: Client, proxy: FaultyProxy
-) -> None:
-    lock = client.lock("cancelled-min-hold")
-    async with AsyncClient(proxy.url) as async_client:
-        proxy.holds_responses = True
-        task = asyncio.create_task(async_client.lock(lock.name, min_hold=3600).acquire())
-        await asyncio.to_thread(eventually, lambda: lock.get().held)
-        task.cancel()
-        await asyncio.wait([task])
-        proxy.holds_responses = False
-    lock.acquire().release()
-
-
-@async_test
 async def test_stopping_consumer_gives_up_its_ack_during_an_outage(
     client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from lockservice import AlreadyRan, Client, Leadership, LeaseLost, LockHeld, Unavailable
+from lockservice import Client, Leadership, LeaseLost, LockHeld
 from lockservice.testing import LocalService
 
 from .support import SHORT_TTL, TIMEOUT, eventually, renewed
@@ -35,43 +35,6 @@ def test_shared_lock_admits_only_other_shared_holders(client: Client) -> None:
             client.lock("readers").acquire()
         client.lock("readers", mode="shared").acquire().release()
     assert not client.lock("readers").get().held
-
-
-def test_min_hold_keeps_lock_unavailable_unless_reopened(client: Client) -> None:
-    lock = client.lock("daily", min_hold=3600)
-    lock.acquire().reopen()
-    lock.acquire().release()
-    with pytest.raises(AlreadyRan):
-        lock.acquire()
-    with pytest.raises(LockHeld):
-        client.lock("daily").acquire()
-
-
-def test_unlimited_wait_with_min_hold_ends_when_the_holder_has_run_the_job(client: Client) -> None:
-    lock = client.lock("nightly", min_hold=3600, wait=math.inf)
-    with ThreadPoolExecutor() as threads, lock as lease:
-        waiter = threads.submit(lock.acquire)
-        eventually(lambda: lock.get().queue_length == 1)
-    error = waiter.exception()
-    assert isinstance(error, AlreadyRan)
-    assert error.problem["fencingToken"] == lease.fencing_token
-
-
-def test_job_that_lost_its_lease_does_not_count_as_done(client: Client) -> None:
-    with pytest.raises(LeaseLost), client.lock("interrupted-job", ttl=6, min_hold=3600) as lease:
-        lease.lost.set()  # As after failed renewals, the service would still accept a release.
-    client.lock("interrupted-job", min_hold=3600, wait=TIMEOUT).acquire().release()
-
-
-def test_job_whose_reopen_failed_does_not_count_as_done(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    def reject(request: object) -> None:
-        raise Unavailable({"code": "store-unavailable", "status": 503})
-
-    with client.lock("failed-job", ttl=6, min_hold=3600) as lease, monkeypatch.context() as patch:
-        patch.setattr(client._session, "send", reject)
-        with pytest.raises(Unavailable):
-            lease.reopen()
-    client.lock("failed-job", min_hold=3600, wait=TIMEOUT).acquire().release()
 
 
 def test_waiter_gets_lock_after_release(client: Client) -> None:
@@ -163,8 +126,6 @@ def test_lease_that_its_holder_ends_inside_the_block_is_not_lost(client: Client)
     with lock as lease:
         client.transaction([{"release": {"leaseId": lease.lease_id}}])
         assert not lease.is_held
-    with lock as lease:
-        lease.reopen()
 
 
 def test_block_can_end_on_another_thread(client: Client) -> None:
@@ -256,12 +217,3 @@ def test_stop_ends_both_the_leader_and_the_standby(client: Client) -> None:
         stop_leader.set()
         assert leader.result(TIMEOUT) is True
     client.election("stopped", wait=TIMEOUT).campaign()
-
-
-def test_reopen_of_a_revoked_lock_signals_the_loss(client: Client) -> None:
-    lock = client.lock("reopened-too-late", ttl=3600)
-    lease = lock.acquire()
-    lock.force_release()
-    with pytest.raises(LeaseLost):
-        lease.reopen()
-    assert lease.lost.is_set()

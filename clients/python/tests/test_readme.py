@@ -17,14 +17,14 @@ EXAMPLES = {
     if (code := re.search(r"^```python\n(.*?)^```", section, re.DOTALL | re.MULTILINE))
 }
 WORKERS = {"Consume a queue": "emails", "An asyncio worker pool": "thumbnails"}
-LEADER, WEB_SERVER = "Run while leader", "Pre-forking servers"
+LEADER, WEB_SERVER, JOB = "Run while leader", "Pre-forking servers", "Run a job once across machines"
 
 
 def example(heading: str, service: LocalService) -> str:
     return EXAMPLES[heading].replace("http://localhost:8080", service.url)
 
 
-@pytest.mark.parametrize("heading", [name for name in EXAMPLES if name not in (*WORKERS, LEADER, WEB_SERVER)])
+@pytest.mark.parametrize("heading", [name for name in EXAMPLES if name not in (*WORKERS, LEADER, WEB_SERVER, JOB)])
 def test_example_runs(service: LocalService, heading: str) -> None:
     exec(compile(example(heading, service), "README.md", "exec"), {"__name__": "example"})
 
@@ -37,6 +37,31 @@ def test_worker_processes_messages_and_exits_on_sigterm(client: Client, service:
         eventually(lambda: not queue.messages())
         worker.send_signal(signal.SIGTERM)
         assert worker.wait() == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "failure"),
+    [
+        ("raises", "raise OSError"),
+        ("exits", "signal.signal(signal.SIGTERM, lambda *_: sys.exit(0)); signal.raise_signal(signal.SIGTERM)"),
+        ("closes", "signal.signal(signal.SIGTERM, lambda *_: client.close()); signal.raise_signal(signal.SIGTERM)"),
+        ("is-revoked", "client.lock(lease.name).force_release(); lease.lost.wait()"),
+    ],
+)
+def test_job_is_done_only_after_it_succeeds(client: Client, service: LocalService, name: str, failure: str) -> None:
+    recipe = EXAMPLES[JOB].replace('"report', f'"job-{name}')
+    setup = f"""
+import signal, sys, lockservice
+client = lockservice.Client()
+def write_report(lease): print("started"); {failure}
+"""
+    assert run_program(service.url, setup + recipe)[1] == "started\n"
+    assert not client.counters(f"job-{name}:")
+
+    runs: list[object] = []
+    for _ in range(2):
+        exec(recipe, {"client": client, "write_report": runs.append})
+    assert len(runs) == len(client.counters(f"job-{name}:")) > 0  # There are two periods if midnight has passed.
 
 
 def test_leader_resigns_on_sigterm(client: Client, service: LocalService) -> None:

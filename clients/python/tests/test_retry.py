@@ -29,7 +29,8 @@ class FakeService:
     def sleep(self, seconds: float) -> None:
         self.time += seconds + self.suspension
 
-    def open(self, *_: object) -> httpx.Response:
+    def open(self, connection: Connection) -> httpx.Response:
+        connection._was_sent = True
         self.attempts.append(self.time)
         if self.time >= OUTAGE:
             return httpx.Response(200, json={"value": 1, "messages": []})
@@ -51,7 +52,7 @@ def fake(monkeypatch: pytest.MonkeyPatch) -> FakeService:
     fake = FakeService()
     monkeypatch.setattr("lockservice._http.retry.now", lambda: fake.time)
     monkeypatch.setattr(CancelToken, "sleep", fake.sleep)
-    monkeypatch.setattr(Connection, "open", fake.open)
+    monkeypatch.setattr(Connection, "open", lambda connection, *_: fake.open(connection))
     monkeypatch.setattr("httpx.HTTPTransport.__init__", lambda *_, **__: None)
     monkeypatch.setattr(Connection, "close", lambda _: None)
     return fake
@@ -77,11 +78,11 @@ def test_increment_is_not_retried_after_a_long_suspension(fake: FakeService) -> 
     assert fake.attempts == [0]
 
 
-def test_limit_of_a_waiting_write_counts_from_its_last_heartbeat(fake: FakeService) -> None:
-    fake.heartbeats_until = 600  # The wait is resent once on the way, which is an unknown outcome too.
+def test_heartbeats_do_not_extend_the_limit_of_a_waiting_write(fake: FakeService) -> None:
+    fake.heartbeats_until = 90
     with pytest.raises(OutcomeUnknown):
-        patient_client().rate_limit("a", 1, window=1).take(wait=math.inf)
-    assert 708 < fake.attempts[-1] <= 710
+        patient_client().rate_limit("a", 1, window=1).take(wait=100)
+    assert 108 < fake.attempts[-1] <= 110
 
 
 def test_request_for_a_lease_is_retried_without_that_limit(fake: FakeService) -> None:

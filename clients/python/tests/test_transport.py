@@ -45,17 +45,14 @@ def test_release_whose_response_is_lost_does_not_count_as_a_lost_lease(client: C
     assert not client.lock("released").get().held
 
 
-def test_reopen_and_nack_whose_responses_are_lost_count_as_done(proxy: FaultyProxy) -> None:
+def test_nack_whose_response_is_lost_counts_as_done(proxy: FaultyProxy) -> None:
     with Client(proxy.url) as client:
-        with client.lock("reopened", ttl=600, min_hold=3600) as lease:
-            proxy.drops_response_to = b"/release"
-            lease.reopen()
         queue = client.queue("nacked-once")
         queue.enqueue("x")
         (message,) = queue.dequeue(wait=TIMEOUT)
         proxy.drops_response_to = b"/nack"
         queue.nack(message)
-    assert min(proxy.received.count(b"/release"), proxy.received.count(b"/nack")) >= 2
+    assert proxy.received.count(b"/nack") >= 2
 
 
 def test_many_unlimited_waits_do_not_block_a_holder(client: Client) -> None:
@@ -116,7 +113,7 @@ def test_failed_tls_handshake_is_unavailable(service: LocalService) -> None:
 
 
 def unlimited_waits(client: Client, name: str) -> list[Callable[[], object]]:
-    """Returns one call of each kind that can wait. They all end after ``satisfy_waits``."""
+    """Returns one call of each kind that can wait without limit. They all end after ``satisfy_waits``."""
     stop = threading.Event()
     return [
         client.lock(name, wait=math.inf).acquire,
@@ -125,7 +122,6 @@ def unlimited_waits(client: Client, name: str) -> list[Callable[[], object]]:
         lambda: client.run_while_leader(name, lambda *_: "led"),
         lambda: client.counter(name).get(at_least=1, wait=math.inf),
         lambda: client.group(name).get(members=1, wait=math.inf),
-        lambda: client.rate_limit(name, 1, window=60).take(wait=math.inf),
         lambda: client.queue(name).dequeue(wait=math.inf)[0],
         lambda: client.queue(f"{name}-consumed").consume(lambda _: stop.set(), stop=stop) or "consumed",  # type: ignore[func-returns-value]
         lambda: next(value for value in client.config(name).watch() if value),

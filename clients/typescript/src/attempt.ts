@@ -1,4 +1,4 @@
-import { MAX_TIMER_MS, now, onAbort } from "./clock.js";
+import { MAX_TIMER_MS, onAbort } from "./clock.js";
 import type { TlsFiles } from "./credentials.js";
 
 /** Ends an attempt or a stream. A healthy instance sends a response or a heartbeat within 3 s. */
@@ -41,8 +41,6 @@ export class Attempt {
   /** False while the client is still getting its token. */
   hasCredential = false;
   timedOut = false;
-  /** When the service last showed that the request was still waiting. */
-  lastHeartbeatAt: number | undefined;
 
   constructor(responseTimeoutMs: number, signal: AbortSignal | undefined) {
     this.#responseTimeoutMs = responseTimeoutMs;
@@ -80,7 +78,6 @@ export class Attempt {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.read(response)) {
       chunks.push(chunk);
-      this.lastHeartbeatAt = hasHeartbeats ? now() : undefined;
     }
 
     const body = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0));

@@ -63,7 +63,6 @@ export class Client implements AsyncDisposable {
   /**
    * Acquires a lock, and renews it in the background until the lease is released. Shorthand for `locks.acquire`.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
-   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    */
   async lock(name: string, options?: LockOptions): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
@@ -74,7 +73,6 @@ export class Client implements AsyncDisposable {
    * Acquires a lock, runs `callback`, releases the lock, and returns the callback's result. The callback should stop when `lease.signal`
    * is aborted, which happens when the lock is lost or `options.signal` is aborted.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
-   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    * @throws LeaseLost if the lock was lost before the callback finished. If the callback threw, its error is the `cause`.
    */
   async withLock<T>(name: string, callback: (lease: LockLease) => Promise<T> | T, options?: LockOptions): Promise<T> {

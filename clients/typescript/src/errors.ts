@@ -22,9 +22,6 @@ export class ServiceError<P extends Schemas["Problem"] = Schemas["Problem"]> ext
 /** The lock was held by another client for the whole wait. `problem.holders` lists the holders. */
 export class LockHeld extends ServiceError<Schemas["LockHeldProblem"]> {}
 
-/** Another client has run the job that a lock with `minHoldMs` guards, so skip this run. `problem.owner` names that client. */
-export class AlreadyRan extends ServiceError<Schemas["AlreadyRanProblem"]> {}
-
 /** The semaphore had too few free permits for the whole wait. */
 export class NoPermits extends ServiceError<Schemas["NoPermitsProblem"]> {}
 

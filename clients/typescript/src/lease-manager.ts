@@ -34,8 +34,6 @@ export class LeaseManager implements LeaseOperations {
   readonly #renewer: Renewer;
   /** The path of the request that acquired each lease. */
   readonly #routes = new WeakMap<Lease, string>();
-  /** The locks with a minimum hold time, whose release tells other clients that a job is done. */
-  readonly #jobs = new WeakSet<Lease>();
   /** The acquisitions and releases in flight, which `close` waits for. */
   readonly #pending = new Set<Promise<unknown>>();
 
@@ -157,12 +155,6 @@ export class LeaseManager implements LeaseOperations {
     this.#renewer.remove(lease);
   }
 
-  /** Stops renewing a lease, and makes a later `release` send nothing. */
-  leaveToExpire(lease: Lease): void {
-    lease.markReleased();
-    this.#renewer.remove(lease);
-  }
-
   async renew(lease: Lease): Promise<void> {
     const response = await this.#requester.send({ ...renewRequest([lease.leaseId]), signal: lease.signal });
     this.#renewer.apply([lease], readRenewal(response));
@@ -170,9 +162,7 @@ export class LeaseManager implements LeaseOperations {
 
   async release(lease: Lease, remainingMs: number): Promise<boolean> {
     this.#renewer.remove(lease);
-    // A release would count an interrupted job as done. After an expiry, another client runs it.
-    const isInterruptedJob = lease.wasLost && this.#jobs.has(lease);
-    return isInterruptedJob || this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
+    return this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
   }
 
   /** Makes `close` wait for a task. */
@@ -199,8 +189,7 @@ export class LeaseManager implements LeaseOperations {
   async #request<G extends WaitedGrant>(path: string, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
     const { waitMs, marginMs, signal, ...body } = options;
     const waitEnd = now() + checkDuration("waitMs", waitMs ?? 0);
-    const reopenPath = "minHoldMs" in body && body.minHoldMs ? path.replace(/acquire$/, "release") : undefined;
-    const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, path, reopenPath));
+    const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, path));
     for (let remainingMs = waitMs; ; remainingMs = waitMs && Math.max(0, waitEnd - now())) {
       try {
         const response = await this.#requester.send({
@@ -220,17 +209,13 @@ export class LeaseManager implements LeaseOperations {
         const lease = new Lease(reply, marginMs ?? reply.ttlMs / 5, response.sentAt + reply.waitedMs + reply.ttlMs, this);
         if (lease.isHeld && !signal?.aborted) {
           this.#routes.set(lease, path);
-          if (reopenPath) {
-            this.#jobs.add(lease);
-          }
-
           this.#renewer.add(lease);
           return { reply, lease };
         }
 
         // The caller has cancelled, or the response took so long that the lease has almost expired.
         lease.markReleased();
-        await this.#releaseUnused(reply.leaseId, reply.ttlMs, path, reopenPath);
+        await this.#release(reply.leaseId, reply.ttlMs, path);
         signal?.throwIfAborted();
       } catch (error) {
         // A retry gets LeaseLost if an earlier attempt was granted a lease that has expired since.
@@ -246,32 +231,14 @@ export class LeaseManager implements LeaseOperations {
   }
 
   /** Releases a lease that may have been granted after the caller stopped waiting. */
-  async #releaseAbandoned(replay: () => Promise<Response>, route: string, reopenPath: string | undefined): Promise<void> {
+  async #releaseAbandoned(replay: () => Promise<Response>, route: string): Promise<void> {
     try {
       const { leaseId, ttlMs } = readJson<Partial<Grant>>(await replay());
       if (leaseId && ttlMs) {
-        await this.#releaseUnused(leaseId, ttlMs, route, reopenPath);
+        await this.#release(leaseId, ttlMs, route);
       }
     } catch {
       // Nothing was granted, or the service is unavailable and the lease will expire.
-    }
-  }
-
-  /**
-   * Releases a lease that the application never received. `reopenPath` is given for a lock with a minimum hold time. A plain release would
-   * keep such a lock unavailable until that time has passed, whereas reopening frees it at once.
-   */
-  async #releaseUnused(leaseId: string, ttlMs: number, route: string, reopenPath: string | undefined): Promise<void> {
-    if (reopenPath === undefined) {
-      await this.#release(leaseId, ttlMs, route);
-      return;
-    }
-
-    try {
-      const body = { leaseId, reopen: true };
-      await this.#requester.send({ method: "POST", path: reopenPath, body, signal: AbortSignal.timeout(ttlMs), endsLeases: true });
-    } catch {
-      // The lease has already ended, or the service is unavailable and the lease will expire.
     }
   }
 

@@ -3,7 +3,7 @@ import type { Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { checkFields, LOCK } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
-import { checkLease, type Lease } from "./lease.js";
+import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
 import { resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
@@ -27,25 +27,10 @@ export class Locks {
   /**
    * Acquires a lock, and renews it in the background until the lease is released.
    * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
-   * @throws AlreadyRan with `minHoldMs`, if another client has run the job.
    */
   async acquire(name: string, options: LockOptions = {}): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
     return this.#leases.acquire(resourcePath("locks", name, "acquire"), { owner: this.#owner, ...checkFields(options, LOCK) });
-  }
-
-  /**
-   * Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. If this
-   * fails, the lease is left to expire, which has the same effect.
-   */
-  async reopen(lease: LockLease): Promise<void> {
-    const path = resourcePath("locks", checkLease(lease).grant.name, "release");
-    try {
-      await this.#leases.releaseWith(lease, { path, body: { reopen: true }, endsLeases: true });
-    } finally {
-      // An ordinary release, as at the end of `withLock`, would count the job as done.
-      this.#leases.leaveToExpire(lease);
-    }
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */

@@ -1,6 +1,5 @@
 import type { CompleteResponse } from "./attempt.js";
 import {
-  AlreadyRan,
   Forbidden,
   LeaseLost,
   LockHeld,
@@ -19,7 +18,6 @@ import { hideField, parseJson } from "./json.js";
 
 const ERRORS_BY_CODE: Record<string, new (problem: any) => ServiceError> = {
   "lock-held": LockHeld,
-  "already-ran": AlreadyRan,
   "no-permits": NoPermits,
   "not-elected": NotElected,
   "rate-limited": RateLimited,
@@ -72,9 +70,9 @@ function isFromProxy({ code, status }: Schemas["Problem"]): boolean {
   return code === `http-${status}` && (status >= 300 || status === 0);
 }
 
-/** Whether a rejected call may still succeed if it waits for the remaining time. */
-export function maySucceedWithin({ code, retryAfterMs = 0 }: Schemas["Problem"], remainingMs: number): boolean {
-  return code === "rate-limited" ? retryAfterMs > 0 && retryAfterMs < remainingMs : WAIT_TIMEOUT_CODES.has(code) && remainingMs > 0;
+/** Whether the wait of a request has elapsed at the service. */
+export function isWaitTimeout({ code }: Schemas["Problem"]): boolean {
+  return WAIT_TIMEOUT_CODES.has(code);
 }
 
 /** Reads an error response. One from a proxy has no problem details, but may have a `Retry-After` header. */

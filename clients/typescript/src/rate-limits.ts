@@ -16,7 +16,7 @@ export class RateLimits {
     this.#requester = requester;
   }
 
-  /** Consumes `cost` units, 1 by default. @throws RateLimited if they are not available within `waitMs`. */
+  /** Consumes `cost` units, 1 by default. @throws RateLimited if they are not available within `waitMs`, which is at most 100,000. */
   async take(name: string, request: Schemas["TakeRateLimitRequest"], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"]> {
     const { waitMs, ...body } = checkFields(request, TAKE);
     return this.#requester.json({ method: "POST", path: resourcePath("rate-limits", name, "take"), body, waitMs, signal });

@@ -11,8 +11,8 @@ import {
   hasProblemType,
   isInstanceFailure,
   isTransient,
+  isWaitTimeout,
   leavesOutcomeUnknown,
-  maySucceedWithin,
   parseProblem,
   toError,
 } from "./problems.js";
@@ -48,7 +48,6 @@ interface AttemptResult extends Response {
   isAmbiguous?: boolean;
   /** Whether the client itself ended a waiting attempt in order to resend it. */
   isResendDue?: boolean;
-  lastHeartbeatAt?: number | undefined;
 }
 
 /**
@@ -187,10 +186,9 @@ export class Requester {
       } catch (error) {
         if (request.retryForever) {
           await this.backOff(request.path, error, request.signal);
-        } else if (remainingMs > MAX_WAIT_MS && error instanceof ServiceError && maySucceedWithin(error.problem, waitEnd - now())) {
-          // The service rejects a request at once if it cannot succeed within MAX_WAIT_MS, for example during a long minimum hold time.
-          const delayMs = Math.max(MAX_BACKOFF_MS, (error.problem.retryAfterMs ?? 0) - RESEND_INTERVAL_MS);
-          await sleep(Math.min(delayMs, waitEnd - now()), request.signal);
+        } else if (remainingMs > MAX_WAIT_MS && error instanceof ServiceError && isWaitTimeout(error.problem) && now() < waitEnd) {
+          // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
+          await sleep(Math.min(MAX_BACKOFF_MS, waitEnd - now()), request.signal);
         } else {
           throw error;
         }
@@ -242,9 +240,7 @@ export class Requester {
         }
 
         if (ambiguous && needsKey(request) && !request.requestsLease) {
-          const waitedUntil = waitMs > 0 ? result.lastHeartbeatAt : undefined;
-          keyExpiresAt =
-            waitedUntil === undefined ? Math.min(keyExpiresAt, result.sentAt + KEY_LIFETIME_MS) : waitedUntil + KEY_LIFETIME_MS;
+          keyExpiresAt = Math.min(keyExpiresAt, result.sentAt + KEY_LIFETIME_MS);
         }
 
         signal?.throwIfAborted();
@@ -254,7 +250,7 @@ export class Requester {
         }
 
         retryEnd += Math.min(remainingWaitMs, now() - result.sentAt);
-        if (result.isResendDue && now() <= keyExpiresAt) {
+        if (result.isResendDue) {
           backoffMs = FIRST_BACKOFF_MS;
           continue;
         }
@@ -306,13 +302,13 @@ export class Requester {
 
       const problem = parseProblem(baseUrl, response);
       this.#blame(transport, baseUrl, attempt, problem);
-      return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem), lastHeartbeatAt: attempt.lastHeartbeatAt };
+      return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem) };
     } catch (error) {
       const problem = unreachable(baseUrl, attempt, error);
       this.#blame(transport, baseUrl, attempt, problem);
-      const { mayHaveBeenSent: isAmbiguous, lastHeartbeatAt } = attempt;
+      const isAmbiguous = attempt.mayHaveBeenSent;
       const isResendDue = attempt.isCancelled && !signal?.aborted;
-      return { sentAt, status: 0, header: () => undefined, body: new Uint8Array(), problem, isAmbiguous, isResendDue, lastHeartbeatAt };
+      return { sentAt, status: 0, header: () => undefined, body: new Uint8Array(), problem, isAmbiguous, isResendDue };
     } finally {
       clearTimeout(resendTimer);
       attempt.end();

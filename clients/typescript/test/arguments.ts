@@ -26,7 +26,7 @@ export function testArguments(): void {
     (client) => client.lock("x", { signal: new AbortController() }),
     (client) => client.lock(undefined),
     (client) => client.lock({ name: "x" }),
-    (client) => client.locks.reopen("x"),
+    (client) => client.elections.proclaim("x", 1),
     (client) => client.withLock("x", {}, callback),
     (client) => client.withLock("x", async function* () {}),
     (client) => client.runWhileLeader("x"),

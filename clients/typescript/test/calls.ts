@@ -103,34 +103,6 @@ export function testCalls(): void {
     );
   });
 
-  test("a job whose reopen failed is not released as done", async () => {
-    const { fetch, requests } = script(granted, problem(503, "store-unavailable"));
-    const client = new Client({ fetch, retryTimeoutMs: 0 });
-    await assert.rejects(
-      client.withLock("n", (lease) => client.locks.reopen(lease), { minHoldMs: 60_000 }),
-      Unavailable,
-    );
-    await client.close();
-    assert.deepEqual(
-      requests.filter(({ url }) => url.endsWith("/leases/release")),
-      [],
-    );
-  });
-
-  test("a job that lost its lease is not released as done", async (context) => {
-    const { fetch, requests } = script(granted);
-    const client = new Client({ fetch });
-    const start = performance.now();
-    // The lease's last fifth has begun, so the service would still accept a release.
-    const stall = () => void context.mock.method(performance, "now", () => start + 3_000_000);
-    await assert.rejects(client.withLock("n", stall, { minHoldMs: 60_000 }), LeaseLost);
-    await client.close();
-    assert.deepEqual(
-      requests.filter(({ url }) => url.endsWith("/leases/release")),
-      [],
-    );
-  });
-
   test("rejections are typed errors and are not retried", async () => {
     const rejected = async (status: number, code: string) => {
       const { fetch, requests } = script(problem(status, code));

@@ -5,20 +5,20 @@ import { granted } from "./fakes.js";
 import { eventually, Proxy, type Service } from "./service.js";
 
 export function testCleanup({ url }: Service): void {
-  test("cancellation as the grant arrives cancels the minimum hold time", async (context) => {
+  test("cancellation as the grant arrives releases the lock", async (context) => {
     const proxy = new Proxy(url);
     context.after(() => proxy.close());
     await using client = new Client(url);
     const proxied = new Client(await proxy.listen());
     const cancellation = new AbortController();
     proxy.responsesToDrop = Infinity;
-    const acquiring = proxied.lock("cancelled-min-hold", { minHoldMs: 3_600_000, signal: cancellation.signal });
-    await eventually("the lock is granted", async () => (await client.locks.get("cancelled-min-hold")).held);
+    const acquiring = proxied.lock("cancelled-grant", { ttlMs: 3_600_000, signal: cancellation.signal });
+    await eventually("the lock is granted", async () => (await client.locks.get("cancelled-grant")).held);
     cancellation.abort();
     proxy.responsesToDrop = 0;
     await assert.rejects(acquiring, { name: "AbortError" });
     await proxied.close();
-    await client.lock("cancelled-min-hold");
+    await client.lock("cancelled-grant");
   });
 
   test("a stopping consumer gives up its ack during an outage", async (context) => {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Lease, type LockLease, ServiceError } from "lockservice";
+import { Client, type Lease, ServiceError } from "lockservice";
 
 type Step = Record<string, any>;
 
@@ -40,8 +40,6 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return void (leases.get(name)!.signal.aborted || (await once(leases.get(name)!.signal, "abort")));
     case "release":
       return void (await leases.get(name)!.release());
-    case "reopen":
-      return void (await client.locks.reopen(leases.get(name) as LockLease));
     case "transact":
       return client.transaction({ then: [{ release: { leaseId: leases.get(name)!.leaseId } }] });
     case "increment":

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { hostname } from "node:os";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlreadyRan, Client, type Lease, LeaseLost, LockHeld } from "lockservice";
+import { Client, type Lease, LeaseLost, LockHeld } from "lockservice";
 import { eventually, type Service, SHORT_TTL_MS } from "./service.js";
 
 export function testLocks({ url }: Service): void {
@@ -60,29 +60,6 @@ export function testLocks({ url }: Service): void {
     });
     assert(lease.signal.reason instanceof LeaseLost);
     assert.throws(() => lease.check(), LeaseLost);
-  });
-
-  test("minHoldMs keeps a released lock unavailable unless it is reopened", async () => {
-    await using client = new Client({ url });
-    const first = await client.lock("daily", { minHoldMs: 3_600_000 });
-    await client.locks.reopen(first);
-    assert.equal(first.isHeld, false);
-    const second = await client.lock("daily", { minHoldMs: 3_600_000 });
-    await second.release();
-    await assert.rejects(client.lock("daily"), LockHeld);
-  });
-
-  test("an unlimited wait with minHoldMs ends with AlreadyRan when the holder has run the job", async () => {
-    await using client = new Client({ url });
-    const options = { minHoldMs: 3_600_000, waitMs: Infinity };
-    const lease = await client.lock("nightly", options);
-    const waiting = assert.rejects(
-      client.lock("nightly", options),
-      (error) => error instanceof AlreadyRan && error.problem.fencingToken === lease.fencingToken,
-    );
-    await eventually("the waiter is queued", async () => (await client.locks.get("nightly")).queueLength === 1);
-    await lease.release();
-    await waiting;
   });
 
   test("120 unlimited waits do not block the holder's renewal or release", async () => {

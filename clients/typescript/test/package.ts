@@ -9,12 +9,41 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { Service } from "./service.js";
+import { Client, type Lease } from "lockservice";
+import { eventually, type Service } from "./service.js";
 
 /** The package root, relative to test/dist. */
 const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
 
 export function testPackage({ url }: Service): void {
+  const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
+
+  test("the README's job is done only after it succeeds", async () => {
+    const recipe = /const done = .*?(?=```)/s.exec(readme)![0].replaceAll("report", "nightly");
+    const run = new Function("client", "writeReport", `return (async () => { ${recipe} })();`);
+    await using client = new Client(url);
+    const closing = new Client(url);
+    const fail = () => Promise.reject(new RangeError());
+    const shutDown = () => closing.close();
+    const revoke = async (lease: Lease) => {
+      await client.locks.forceRelease("nightly");
+      await eventually("the lease is lost", () => !lease.isHeld);
+    };
+    await assert.rejects(run(client, fail), RangeError);
+    await assert.rejects(run(closing, shutDown), { code: "lease-lost" });
+    await assert.rejects(run(client, revoke), { code: "lease-lost" });
+
+    let runs = 0;
+    await Promise.all([run(client, () => runs++), run(client, () => runs++)]);
+    // There are two periods if midnight has passed.
+    let periods = 0;
+    for await (const _ of client.counters.list("nightly:")) {
+      periods++;
+    }
+
+    assert(runs > 0 && runs === periods, `The job succeeded ${runs} times in ${periods} periods.`);
+  });
+
   test("the README's programs compile and run in a new project", async () => {
     const project = mkdtempSync(join(tmpdir(), "lockservice-project-"));
     const run = async (program: string, ...more: string[]) => (await promisify(execFile)(program, more, { cwd: project })).stdout;
@@ -22,9 +51,8 @@ export function testPackage({ url }: Service): void {
       const [{ filename }] = JSON.parse(await run("npm", "pack", "--json", "--ignore-scripts", PACKAGE));
       writeFileSync(join(project, "package.json"), '{ "type": "module" }');
       await run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`);
-      const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
       const programs = [...readme.matchAll(/```js\n(import .*?)```/gs)].map((match) => match[1]!.replace("http://localhost:8080", url));
-      assert.equal(programs.length, 4);
+      assert.equal(programs.length, 3);
       const files = programs.map((program, index) => {
         writeFileSync(join(project, `${index}.js`), program);
         return `${index}.js`;
@@ -43,13 +71,11 @@ export function testPackage({ url }: Service): void {
       ];
       await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...options, files[0]!);
       assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nInvoice 1\n$/);
-      assert.equal(await run(process.execPath, files[1]!), "Writing the report\n");
-      assert.match(await run(process.execPath, files[1]!), /^The report was written by \S+:\d+\n$/);
 
       // The leader and the worker run until SIGTERM, and must then exit by themselves.
       for (const [file, expected] of [
-        [files[2]!, /^Leading in term \d+/],
-        [files[3]!, /^Sending invoice 1/],
+        [files[1]!, /^Leading in term \d+/],
+        [files[2]!, /^Sending invoice 1/],
       ] as const) {
         const child = spawn(process.execPath, [file], { cwd: project, stdio: ["ignore", "pipe", "inherit"] });
         const exit = once(child, "exit");

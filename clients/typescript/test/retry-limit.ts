@@ -58,10 +58,10 @@ export function testRetryLimit(): void {
     assert.deepEqual(attempts, [0]);
   });
 
-  test("the limit of a waiting write counts from its last heartbeat", async (context) => {
-    const { client, attempts } = fakeService(context, { heartbeatsUntil: 300_000 });
-    await assert.rejects(client.rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs: Infinity }), OutcomeUnknown);
-    assertLastAttempt(attempts, 300_000);
+  test("heartbeats do not extend the limit of a waiting write", async (context) => {
+    const { client, attempts } = fakeService(context, { heartbeatsUntil: 90_000 });
+    await assert.rejects(client.rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs: 100_000 }), OutcomeUnknown);
+    assertLastAttempt(attempts, 0);
   });
 
   test("a request for a lease is retried without that limit", async (context) => {

@@ -18,7 +18,7 @@ export function testWaits(): void {
     ["semaphores.acquire", granted, (client) => client.semaphores.acquire("n", { waitMs })],
     ["once.get", json({ value: 1 }), (client) => client.once.get("n", () => 1, { waitMs })],
     ["counters.get", counted, (client) => client.counters.get("n", { atLeast: 1, waitMs })],
-    ["rateLimits.take", json({}), (client) => client.rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs })],
+    ["rateLimits.take", json({}), (client) => client.rateLimits.take("n", { limit: 1, windowMs: 1_000, waitMs: 100_000 })],
     ["queues.dequeue", delivered, (client) => client.queues.dequeue("n", { waitMs })],
     ["queues.consume", delivered, (client) => client.queues.consume("n", () => client.close())],
     ["config.watch", json(1), (client) => client.config.watch("n").next()],

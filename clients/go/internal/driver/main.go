@@ -37,7 +37,6 @@ var errorNames = map[error]string{
 	ErrNoPermits:             "NoPermits",
 	ErrNotElected:            "NotElected",
 	ErrRateLimited:           "RateLimited",
-	ErrAlreadyRan:            "AlreadyRan",
 	ErrNotFound:              "NotFound",
 	ErrPreconditionFailed:    "PreconditionFailed",
 	ErrUnauthorized:          "Unauthorized",
@@ -97,8 +96,6 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "release":
 		// The only errors say that the lease had already ended, which the step "lease" reports.
 		_ = leases[s.Name].Release()
-	case "reopen":
-		err = client.Lock(s.Name).Reopen(ctx, leases[s.Name])
 	case "transact":
 		return client.Transact(ctx, Transaction{Then: []Object{{"release": Object{"leaseId": leases[s.Name].ID()}}}})
 	case "increment":

@@ -24,7 +24,6 @@ from ._sync.queues import Queue
 from ._sync.rate_limits import RateLimit
 from ._sync.semaphores import PermitLease, Semaphore
 from .errors import (
-    AlreadyRan,
     CounterOutOfRange,
     Forbidden,
     LeaseLost,
@@ -45,7 +44,6 @@ from .errors import (
 from .models import ConfigValue, Event, NewMessage, TransactionResult
 
 __all__ = [
-    "AlreadyRan",
     "AsyncClient",
     "AsyncConfig",
     "AsyncCounter",

@@ -46,15 +46,6 @@ class LockHeld(ServiceError):
     codes = ("lock-held",)
 
 
-class AlreadyRan(ServiceError):
-    """Another client has run the job that a lock with ``min_hold`` guards, so skip this run.
-
-    ``problem["owner"]`` ran it with ``problem["fencingToken"]``. The hold ends in ``problem["availableInMs"]``.
-    """
-
-    codes = ("already-ran",)
-
-
 class NoPermits(ServiceError):
     """The semaphore has too few free permits. ``problem["available"]`` is their number."""
 

@@ -42,9 +42,9 @@ The listing's ``prefixes`` then holds the name prefixes one level down, like sub
 class AsyncClient:
     """A client for LockService. Create one and share it within the program. It can be created before a fork.
 
-    Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``. A waiting call keeps
-    retrying during an outage until its ``wait`` has elapsed. Any call can raise ``Unavailable`` (the call was not
-    applied) or ``OutcomeUnknown`` (the call may have been applied).
+    Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``, except for a rate
+    limit. A waiting call keeps retrying during an outage until its ``wait`` has elapsed. Any call can raise
+    ``Unavailable`` (the call was not applied) or ``OutcomeUnknown`` (the call may have been applied).
 
     Args:
         url: The base URL, which may have a path, or a list of instances to fail over between. The default is
@@ -116,7 +116,6 @@ class AsyncClient:
         mode: models.LockMode = "exclusive",
         lock_delay: Duration | None = None,
         max_hold: Duration | None = None,
-        min_hold: Duration | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> AsyncLock:
         """Returns a handle for a lock. Use it as a context manager or decorator, or call its ``acquire``.
@@ -128,13 +127,10 @@ class AsyncClient:
             mode: ``shared`` allows other shared holders.
             lock_delay: How long the lock stays unavailable after its lease has expired without a release.
             max_hold: The time after which the lease ends despite renewals.
-            min_hold: How long the lock stays unavailable, counted from the grant, even if it is released earlier.
-                Use it to run a job once across machines: the call waits only for a run that is still in progress, and
-                raises ``AlreadyRan`` if another holder has released the lock normally.
             metadata: Shown to other clients together with the owner.
         """
         options = fields(mode=mode, metadata=metadata)
-        options |= duration_fields(lock_delay=lock_delay, max_hold=max_hold, min_hold=min_hold)
+        options |= duration_fields(lock_delay=lock_delay, max_hold=max_hold)
         return AsyncLock(self._session, name, ttl, wait, options)
 
     async def with_lock(self, name: str, function: Callable[[AsyncLockLease], Awaitable[T]], **options: Any) -> T:

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar, cast
 
 from .._clock import Duration, to_ms, to_seconds, wait_seconds
-from .._http.messages import Request, json_request
+from .._http.messages import json_request
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, OutcomeUnknown
 from .resource import AsyncResource
@@ -110,22 +110,6 @@ class AsyncLease:
             await self.release()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
             raise LeaseLost()
-
-    async def _end_with(self, request: Request) -> None:
-        """Sends a request that ends the lease in another way than ``release``."""
-        self._check_process()
-        with self._state.pending_release():
-            try:
-                await self._session.send(request)
-            except LeaseLost:
-                if self.is_held:
-                    self._state.lost.set()
-                raise
-            self._session.lease_manager.forget(self._state)
-
-    def _check_process(self) -> None:
-        if self._state.is_inherited:
-            self.check()
 
 
 class AsyncAcquirable(AsyncResource, Generic[LeaseT]):

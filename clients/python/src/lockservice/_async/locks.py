@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._http.messages import ending_request, json_request
+from .._http.messages import json_request
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import LockMode, LockState
@@ -19,18 +19,6 @@ class AsyncLockLease(AsyncLease):
         super().__init__(resource, state)
         self.mode = mode
 
-    async def reopen(self) -> None:
-        """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed.
-
-        If this fails, the lease is left to expire, which has the same effect.
-        """
-        body = {"leaseId": self.lease_id, "reopen": True}
-        try:
-            await self._end_with(ending_request(self._resource._path("release"), body))
-        finally:
-            # An ordinary release, as at the end of a block, would count the job as done.
-            self._session.lease_manager.forget(self._state)
-
 
 class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
     """A lock with one exclusive holder or any number of shared holders. Use it as a context manager or decorator."""
@@ -39,10 +27,7 @@ class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
     _timeout_code = "lock-held"
 
     async def acquire(self) -> AsyncLockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``.
-
-        With ``min_hold``, it raises ``AlreadyRan`` if another client has run the job.
-        """
+        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
         return await self._acquire()
 
     async def get(self) -> LockState:

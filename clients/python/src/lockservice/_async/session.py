@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import os
 import socket
 from collections.abc import Callable, Container
@@ -90,7 +89,7 @@ class AsyncSession:
                 if remaining <= MAX_WAIT or now() >= ends_at or error.code not in timeout_codes:
                     raise
                 if now() - started_at < MAX_WAIT / 2:
-                    # The service rejects a request at once if it cannot succeed within MAX_WAIT. Avoid a busy loop.
+                    # The request was rejected before its wait had elapsed. Avoid a busy loop.
                     await sleep(max(0, min(error.retry_after or 1, ends_at - now())))
             remaining = max(0, ends_at - now())
 
@@ -107,8 +106,7 @@ class AsyncSession:
             return lease_request(path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
         lease_manager = self.lease_manager
-        reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None
-        undo = functools.partial(lease_manager.undo_acquire, reopen_path)
+        undo = lease_manager.undo_acquire
         remaining = wait or 0
         ends_at = now() + remaining
         while True:
@@ -121,12 +119,11 @@ class AsyncSession:
                 if "leaseId" not in grant:
                     return grant, None
                 state = LeaseState.from_grant(grant, response.sent_at, path)
-                state.has_min_hold = reopen_path is not None
                 if state.is_held:
                     lease_manager.keep(state)
                     return grant, state
                 # The lease is too close to its expiry to use. Release it, so that it does not block the next request.
-                await wait_for_cleanup(lease_manager.release_unused(state, reopen_path))
+                await wait_for_cleanup(lease_manager.release(state))
             if now() > ends_at + self._retry_timeout:
                 detail = "Every lease had almost expired by the time its response arrived. Use a longer ttl."
                 raise OutcomeUnknown({"code": "unreachable", "detail": detail})

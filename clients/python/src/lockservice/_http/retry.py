@@ -44,7 +44,7 @@ class Retry:
         self._instances = instances
         self._attempts = 0
         self._instance_failures = 0
-        self._sent_at = self._alive_at = now()
+        self._sent_at = now()
         self._key_expires_at = math.inf
         self._wait_ends_at = self._sent_at + request.wait
         self._timeout_at = self._sent_at + timeout
@@ -69,7 +69,7 @@ class Retry:
 
     def begin_attempt(self) -> tuple[Request, float]:
         """Returns the request to send and its inactivity timeout."""
-        self._sent_at = self._alive_at = now()
+        self._sent_at = now()
         if self._failure and self._sent_at > self._key_expires_at:
             raise self._failure  # The process was suspended between two attempts.
         request = self._request
@@ -81,9 +81,7 @@ class Retry:
         return request, min(ATTEMPT_TIMEOUT, request.wait + max(_MIN_ATTEMPT_TIMEOUT, self._deadline - self._sent_at))
 
     def on_heartbeat(self) -> None:
-        """Records that the attempt is still waiting. Raises ``ResendDue`` when it must be resent."""
-        if self._request.wait:
-            self._alive_at, self._key_expires_at = now(), math.inf
+        """Raises ``ResendDue`` when a waiting attempt must be resent."""
         if self._needs_resend and now() - self._sent_at >= _RESEND_AFTER:
             raise ResendDue()
 
@@ -126,7 +124,7 @@ class Retry:
     def _record(self, error: ServiceError) -> ServiceError:
         self._failure = self._classify(error)
         if self.had_unknown_outcome and not self._request.is_harmless:
-            self._key_expires_at = min(self._key_expires_at, self._alive_at + _KEY_LIFETIME)
+            self._key_expires_at = min(self._key_expires_at, self._sent_at + _KEY_LIFETIME)
         return self._failure
 
     def _classify(self, error: ServiceError) -> ServiceError:

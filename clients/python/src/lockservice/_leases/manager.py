@@ -58,8 +58,6 @@ class LeaseManager:
         if not lease.mark_released():
             return None
         self._renewer.remove(lease)
-        if lease.has_min_hold and lease.lost.is_set():
-            return None  # A release would count the interrupted job as done. After an expiry, another client runs it.
         return self._in_background(lambda: self._release([lease]))
 
     def forget(self, lease: LeaseState) -> None:
@@ -67,11 +65,7 @@ class LeaseManager:
         lease.mark_released()
         self._renewer.remove(lease)
 
-    def release_unused(self, lease: LeaseState, reopen_path: str | None) -> Future[None] | None:
-        """Releases a lease that the application never received, in the background."""
-        return self._in_background(lambda: self._release_unused(lease, reopen_path))
-
-    def undo_acquire(self, reopen_path: str | None, request: Request) -> None:
+    def undo_acquire(self, request: Request) -> None:
         """Releases the lease that an abandoned request may have been granted.
 
         The request is resent with the same idempotency key and no wait, which returns the grant if there was one. If
@@ -81,7 +75,7 @@ class LeaseManager:
         def undo() -> None:
             response = self._transport.send(request.with_wait(0), timeout=self._undo_timeout)
             if "leaseId" in (grant := response.json()):
-                self._release_unused(LeaseState.from_grant(grant, response.sent_at, request.path), reopen_path)
+                self._release([LeaseState.from_grant(grant, response.sent_at, request.path)])
 
         self._in_background(undo)
 
@@ -146,17 +140,6 @@ class LeaseManager:
         self._pending.add(future)
         future.add_done_callback(self._pending.discard)
         return future
-
-    def _release_unused(self, lease: LeaseState, reopen_path: str | None) -> None:
-        """``reopen_path`` is given for a lock with a minimum hold time.
-
-        A plain release would keep such a lock unavailable until that time has passed. Reopening frees it at once.
-        """
-        if reopen_path is None:
-            self._release([lease])
-        else:
-            request = ending_request(reopen_path, {"leaseId": lease.lease_id, "reopen": True})
-            self._transport.send(request, timeout=self._undo_timeout)
 
     def _release(self, leases: Sequence[LeaseState]) -> None:
         remaining = max(lease.remaining for lease in leases)

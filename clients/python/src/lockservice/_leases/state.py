@@ -76,7 +76,6 @@ class LeaseState:
         self.fencing_token = fencing_token
         self.ttl = ttl
         self.renew_at = expires_at - ttl * 2 / 3
-        self.has_min_hold = False
         self.is_released = False
         self.lost = DeadlineEvent(self.time_until_lost)
         self._expires_at = expires_at

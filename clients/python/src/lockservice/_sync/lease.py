@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar, cast
 
 from .._clock import Duration, to_ms, to_seconds, wait_seconds
-from .._http.messages import Request, json_request
+from .._http.messages import json_request
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, OutcomeUnknown
 from .resource import Resource
@@ -111,22 +111,6 @@ class Lease:
             self.release()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
             raise LeaseLost()
-
-    def _end_with(self, request: Request) -> None:
-        """Sends a request that ends the lease in another way than ``release``."""
-        self._check_process()
-        with self._state.pending_release():
-            try:
-                self._session.send(request)
-            except LeaseLost:
-                if self.is_held:
-                    self._state.lost.set()
-                raise
-            self._session.lease_manager.forget(self._state)
-
-    def _check_process(self) -> None:
-        if self._state.is_inherited:
-            self.check()
 
 
 class Acquirable(Resource, Generic[LeaseT]):

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._http.messages import ending_request, json_request
+from .._http.messages import json_request
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import LockMode, LockState
@@ -20,18 +20,6 @@ class LockLease(Lease):
         super().__init__(resource, state)
         self.mode = mode
 
-    def reopen(self) -> None:
-        """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed.
-
-        If this fails, the lease is left to expire, which has the same effect.
-        """
-        body = {"leaseId": self.lease_id, "reopen": True}
-        try:
-            self._end_with(ending_request(self._resource._path("release"), body))
-        finally:
-            # An ordinary release, as at the end of a block, would count the job as done.
-            self._session.lease_manager.forget(self._state)
-
 
 class Lock(Acquirable[LockLease], Observable):
     """A lock with one exclusive holder or any number of shared holders. Use it as a context manager or decorator."""
@@ -40,10 +28,7 @@ class Lock(Acquirable[LockLease], Observable):
     _timeout_code = "lock-held"
 
     def acquire(self) -> LockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``.
-
-        With ``min_hold``, it raises ``AlreadyRan`` if another client has run the job.
-        """
+        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
         return self._acquire()
 
     def get(self) -> LockState:

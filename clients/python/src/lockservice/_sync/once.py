@@ -9,6 +9,7 @@ from .._clock import Duration
 from .._http.messages import keyed_request
 from .._json import duration_fields
 from .._leases.state import LeaseState
+from ..errors import LeaseLost
 from .lease import Acquirable, Lease
 from .resource import Resource
 
@@ -34,7 +35,14 @@ class Turn(Lease):
         """
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
-        self._end_with(keyed_request("PUT", self._resource._path(), body))
+        with self._state.pending_release():
+            try:
+                self._session.send(keyed_request("PUT", self._resource._path(), body))
+            except LeaseLost:
+                if self.is_held:
+                    self._state.lost.set()
+                raise
+            self._session.lease_manager.forget(self._state)
         self.value = value
 
 

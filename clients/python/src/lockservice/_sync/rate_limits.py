@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._clock import Duration, to_ms, wait_seconds
-from .._http.messages import Request, keyed_request
+from .._clock import Duration, to_ms, to_seconds
+from .._http.messages import keyed_request
 from .._json import parse
 from ..models import RateLimitState
 from .resource import Resource
@@ -26,14 +26,10 @@ class RateLimit(Resource):
         self._options = options
 
     def take(self, cost: int = 1, *, wait: Duration = 0) -> RateLimitState:
-        """Takes ``cost`` from the limit. Raises ``RateLimited`` if that is not possible within ``wait``."""
-
-        def build(seconds: float) -> Request:
-            body = {**self._options, "cost": cost, "waitMs": to_ms(seconds)}
-            return keyed_request("POST", self._path("take"), body, seconds)
-
-        response = self._session.long_poll(build, wait_seconds(wait), timeout_codes=["rate-limited"])
-        return parse(RateLimitState, response.json())
+        """Takes ``cost``. Raises ``RateLimited`` if that is not possible within ``wait``, which is at most 100 s."""
+        seconds = to_seconds("wait", wait)
+        body = {**self._options, "cost": cost, "waitMs": to_ms(seconds)}
+        return parse(RateLimitState, self._session.send(keyed_request("POST", self._path("take"), body, seconds)))
 
     def give_back(self, cost: int = 1) -> None:
         """Refunds a cost that was taken in the current window and not used."""

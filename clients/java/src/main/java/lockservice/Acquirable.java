@@ -59,7 +59,6 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
      * Waits until the resource is granted. If the service is unavailable, the call can outlast the wait by the client's retry timeout.
      *
      * @throws LockHeldException if the wait for a lock elapses
-     * @throws AlreadyRanException if the lock has a minimum hold time, and another client has run the job
      * @throws NoPermitsException if the wait for permits elapses
      */
     public final Lease acquire(Duration wait) throws InterruptedException {
@@ -71,23 +70,23 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
         return Requester.unchecked(() -> tryAcquire(Duration.ZERO));
     }
 
-    /** Like {@link #acquire(Duration)}, but returns an empty result if the wait elapses or the job has already run. */
+    /** Like {@link #acquire(Duration)}, but returns an empty result if the wait elapses. */
     public final Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
         try {
             return Optional.of(acquire(wait));
-        } catch (LockHeldException | AlreadyRanException | NoPermitsException e) {
+        } catch (LockHeldException | NoPermitsException e) {
             return Optional.empty();
         }
     }
 
     /** Like {@link #acquire()}. To give up, cancel this future itself: cancelling a stage that was derived from it has no effect. */
     public final CompletableFuture<Lease> acquireAsync() {
-        return Threads.async(this::acquire, Lease::discard);
+        return Threads.async(this::acquire, Lease::release);
     }
 
     /** Like {@link #acquire(Duration)}. Cancel the future to give up. */
     public final CompletableFuture<Lease> acquireAsync(Duration wait) {
-        return Threads.async(() -> acquire(wait), Lease::discard);
+        return Threads.async(() -> acquire(wait), Lease::release);
     }
 
     /** Waits for the resource, and runs the work as {@link Lease#call} does: a loss interrupts it, and the lease is always released. */

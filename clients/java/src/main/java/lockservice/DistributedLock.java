@@ -55,16 +55,6 @@ public final class DistributedLock extends Acquirable<DistributedLock> {
         return with("lockDelayMs", delay);
     }
 
-    /**
-     * Keeps the lock unavailable for this long after the grant, up to 31 days, even if it is released earlier. A job that several
-     * processes start at about the same time then runs once. {@link Lease#reopen}, an expiry and a force-release end that time.
-     * A request with a minimum hold time waits only for a run that is still in progress, and fails with {@link AlreadyRanException} once
-     * that run has ended normally.
-     */
-    public DistributedLock withMinHold(Duration minHold) {
-        return copy(fields.with("minHoldMs", minHold.isZero() ? null : minHold), autoRenew);
-    }
-
     /** Ends the lease after this long, up to 24 hours, regardless of renewals. */
     public DistributedLock withMaxHold(Duration maxHold) {
         return with("maxHoldMs", maxHold);

@@ -75,7 +75,7 @@ public final class Election extends Resource {
 
     /** Like {@link #campaign()}. Cancel the future to withdraw the candidacy. */
     public CompletableFuture<Lease> campaignAsync() {
-        return Threads.async(this::campaign, Lease::discard);
+        return Threads.async(this::campaign, Lease::release);
     }
 
     /** Becomes the leader if there is none now. */

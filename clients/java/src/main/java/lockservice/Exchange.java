@@ -63,7 +63,6 @@ final class Exchange implements AutoCloseable {
     private volatile Connections.@Nullable Route route;
     private volatile @Nullable ResponseInfo head;
     private volatile @Nullable Throwable failure;
-    private volatile @Nullable Long heartbeatAt;
     private volatile boolean isComplete;
 
     /**
@@ -128,11 +127,6 @@ final class Exchange implements AutoCloseable {
     /** Returns the credentials that were sent. There are none until the request has been sent. */
     Credentials.@Nullable Identity identity() {
         return identity;
-    }
-
-    /** Returns the time of the last heartbeat on {@link Requester#recordClock}, or null if there was none. */
-    @Nullable Long heartbeatAt() {
-        return heartbeatAt;
     }
 
     /** Returns false only if the service cannot have received the whole request. Call it after {@link #close}. */
@@ -226,9 +220,6 @@ final class Exchange implements AutoCloseable {
 
     private void onData(byte[] data) {
         deadline = Clock.now() + MAX_SILENCE;
-        if (Response.hasHeartbeats(head.statusCode(), head.headers())) {
-            heartbeatAt = requester.recordClock.getAsLong();
-        }
         if (received.size() > MAX_BUFFERED) {
             failure = new IOException("More than 64 MiB of the response are unread.");
         } else if (failure == null) {

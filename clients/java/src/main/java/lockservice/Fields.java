@@ -34,10 +34,6 @@ final class Fields {
         return new Fields(copy);
     }
 
-    boolean has(String name) {
-        return json.has(name);
-    }
-
     JsonNode json() {
         return json;
     }

@@ -26,7 +26,6 @@ public final class Lease implements AutoCloseable {
 
     private final Leases leases;
     private final Resource resource;
-    private final boolean hasMinHold;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     /**
@@ -52,11 +51,10 @@ public final class Lease implements AutoCloseable {
         void run(Lease lease) throws E, InterruptedException;
     }
 
-    Lease(Leases leases, Resource resource, LeaseState state, boolean hasMinHold) {
+    Lease(Leases leases, Resource resource, LeaseState state) {
         this.leases = leases;
         this.resource = resource;
         this.state = state;
-        this.hasMinHold = hasMinHold;
     }
 
     /** Returns the secret that identifies the lease in other requests, such as transactions. Do not log it. */
@@ -171,28 +169,15 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Releases the lease. It may be called more than once, works in an interrupted thread, and never throws: if the service is
-     * unreachable, the lease expires. A lost lock with a minimum hold time is left to expire, so that another client runs the job.
+     * unreachable, the lease expires.
      *
      * @return false if the lease had been lost or the client closed, so that the work may have overlapped with another holder's work
      */
     public boolean release() {
-        if (leases.claimRelease(state) && !isInterruptedJob()) {
+        if (leases.claimRelease(state)) {
             leases.release(List.of(state), resource.path, Clock.FOREVER);
         }
         return state.status() == LeaseState.Status.RELEASED;
-    }
-
-    /**
-     * Releases a lock and cancels the rest of its minimum hold time, for example because the job failed and another client should run it.
-     * If this fails, the lease is left to expire, which has the same effect.
-     *
-     * @throws LeaseLostException if the lease had ended
-     */
-    public void reopen() {
-        if (!(resource instanceof DistributedLock)) {
-            throw new UnsupportedOperationException("Only a lock can be reopened, but this is a lease on " + resource + ".");
-        }
-        releaseWith(Call.endLease(resource.path + "/release", withId(Fields.of("reopen", true))));
     }
 
     /**
@@ -213,11 +198,6 @@ public final class Lease implements AutoCloseable {
     @Override
     public String toString() {
         return "Lease[" + resource + ", fencingToken=" + fencingToken() + ", " + state.status() + "]";
-    }
-
-    /** Returns whether a release would count a job as done although it lost its lease. */
-    boolean isInterruptedJob() {
-        return hasMinHold && state.status() == LeaseState.Status.LOST;
     }
 
     Fields withId(Fields fields) {
@@ -248,24 +228,10 @@ public final class Lease implements AutoCloseable {
         } catch (LockServiceException e) {
             if (e instanceof OutcomeUnknownException) {
                 state.mayBeReleased();
-            } else if (!e.isTransient() && !hasMinHold) {
-                // With a minimum hold time, a plain release would count the job as done.
+            } else if (!e.isTransient()) {
                 leases.release(List.of(state), resource.path, Requester.CLEANUP_TIMEOUT);
             }
             throw e;
-        }
-    }
-
-    /** Releases a lease that the application never received. A plain release would leave a minimum hold time in force. */
-    void discard() {
-        try {
-            if (hasMinHold) {
-                reopen();
-            } else {
-                release();
-            }
-        } catch (LockServiceException e) {
-            Threads.LOG.log(Level.DEBUG, "Cannot reopen " + resource + ".", e);
         }
     }
 

@@ -62,20 +62,19 @@ final class Leases {
     }
 
     Outcome request(Resource resource, String path, Fields fields, long wait, boolean autoRenew) throws InterruptedException {
-        boolean hasMinHold = fields.has("minHoldMs");
         long end = Clock.now() + wait;
         activity.begin();
         try {
             for (long remaining = wait; ; remaining = Math.max(end - Clock.now(), Math.min(wait, 1))) {
                 Call call = Call.leaseRequest(path, fields).waiting(remaining).undoneBy(late -> {
-                    Lease unwanted = toLease(resource, late, hasMinHold);
+                    Lease unwanted = toLease(resource, late);
                     if (unwanted != null) {
-                        unwanted.discard();
+                        unwanted.release();
                     }
                 });
                 try {
                     Response response = requester.await(call);
-                    Lease lease = toLease(resource, response, hasMinHold);
+                    Lease lease = toLease(resource, response);
                     if (lease == null || hold(lease, autoRenew)) {
                         return new Outcome(response, lease);
                     }
@@ -147,9 +146,6 @@ final class Leases {
     void close() {
         List<LeaseState> idle = new ArrayList<>();
         for (Lease lease : held.values()) {
-            if (lease.isInterruptedJob()) {
-                continue;
-            }
             lease.state.end(LeaseState.Status.CLOSED, "ended because the client was closed");
             if (!lease.outlivesClient && claimRelease(lease.state)) {
                 idle.add(lease.state);
@@ -184,14 +180,14 @@ final class Leases {
         }
     }
 
-    private @Nullable Lease toLease(Resource resource, Response response, boolean hasMinHold) {
+    private @Nullable Lease toLease(Resource resource, Response response) {
         Grant grant = response.as(Grant.class);
         if (grant.leaseId() == null) {
             return null;
         }
         LeaseState state =
                 new LeaseState(grant.leaseId(), resource.toString(), grant.fencingToken(), grant.countedFrom(response), grant.ttl());
-        return new Lease(this, resource, state, hasMinHold);
+        return new Lease(this, resource, state);
     }
 
     /** Starts tracking a lease. Returns false, and releases the lease, if it has almost expired or the client was closed meanwhile. */
@@ -200,7 +196,7 @@ final class Leases {
         // Register first: close() then either finds the lease, or has set the signal that is read below.
         held.put(lease.id(), lease);
         if (!lease.isHeld() || requester.closeSignal.isClosed()) {
-            lease.discard();
+            lease.release();
             return false;
         }
         lease.state.addListener(() -> {

@@ -74,7 +74,6 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
     LockServiceException toException(@Nullable Throwable cause) {
         return switch (code) {
             case "lock-held" -> new LockHeldException(this, cause);
-            case "already-ran" -> new AlreadyRanException(this, cause);
             case "no-permits" -> new NoPermitsException(this, cause);
             case "not-elected" -> new NotElectedException(this, cause);
             case "rate-limited" -> new RateLimitedException(this, cause);

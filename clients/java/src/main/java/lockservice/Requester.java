@@ -74,11 +74,11 @@ final class Requester {
             try {
                 return new Round(this, call, remaining).run();
             } catch (LockServiceException e) {
-                // The service rejects a request at once if it cannot succeed within MAX_WAIT, as during a long minimum hold time.
-                if (remaining <= Call.MAX_WAIT || !maySucceedWithin(e.problem, end - Clock.now())) {
+                // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
+                if (remaining <= Call.MAX_WAIT || !isWaitTimeout(e.problem) || Clock.now() >= end) {
                     throw e;
                 }
-                closeSignal.sleep(Math.min(Math.max(MAX_BACKOFF, e.problem.retryAfterNanos() - resendInterval), end - Clock.now()));
+                closeSignal.sleep(Math.min(MAX_BACKOFF, end - Clock.now()));
             }
         }
     }
@@ -134,11 +134,9 @@ final class Requester {
         return problem.isInstanceFailure() && failures % instances.count() != 0 ? 0 : problem.retryAfterNanos();
     }
 
-    /** Whether a rejected call may still succeed if it waits for the remaining time. */
-    private static boolean maySucceedWithin(Problem problem, long remaining) {
+    private static boolean isWaitTimeout(Problem problem) {
         return switch (problem.code()) {
-            case "lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members" -> remaining > 0;
-            case "rate-limited" -> problem.retryAfter() != null && problem.retryAfterNanos() < remaining;
+            case "lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members" -> true;
             default -> false;
         };
     }

@@ -26,7 +26,7 @@ record Response(long sentAt, int status, HttpHeaders headers, byte[] body, boole
         return new Response(sentAt, 204, HttpHeaders.of(Map.of(), (name, value) -> true), new byte[0], true);
     }
 
-    static boolean hasHeartbeats(int status, HttpHeaders headers) {
+    private static boolean hasHeartbeats(int status, HttpHeaders headers) {
         return status == 202 && headers.firstValue("Preference-Applied").orElse("").contains("heartbeat");
     }
 

@@ -181,9 +181,7 @@ final class Round {
     private void recordUnknownOutcome(Exchange exchange) {
         mayBeApplied |= !call.isRead();
         if (call.needsKey && !call.isDuplicateHarmless) {
-            Long heartbeatAt = wait > 0 ? exchange.heartbeatAt() : null;
-            recordExpiry =
-                    heartbeatAt == null ? Math.min(recordExpiry, exchange.startedAt + MAX_UNKNOWN_TIME) : heartbeatAt + MAX_UNKNOWN_TIME;
+            recordExpiry = Math.min(recordExpiry, exchange.startedAt + MAX_UNKNOWN_TIME);
         }
     }
 

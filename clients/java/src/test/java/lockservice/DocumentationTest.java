@@ -2,15 +2,19 @@ package lockservice;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.File;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -20,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles the Java code of the documentation, and runs its programs as processes. */
 class DocumentationTest extends TestService {
-    private static final Path REPOSITORY = Path.of(System.getProperty("lockservice.repository", "../.."));
+    static final Path REPOSITORY = Path.of(System.getProperty("lockservice.repository", "../.."));
     private static final List<String> PAGES = List.of("clients/java/README.md", "README.md", "docs/tutorials/from-curator.md");
-    private static final String CLASS_PATH = System.getProperty("java.class.path");
+    static final String CLASS_PATH = System.getProperty("java.class.path");
 
     @TempDir
     static Path classes;
@@ -39,8 +43,11 @@ class DocumentationTest extends TestService {
                 Matcher program = Pattern.compile("public class (\\w+)").matcher(block.group(1));
                 boolean isProgram = program.find();
                 String className = isProgram ? program.group(1) : "Snippet" + arguments.size();
+                if (block.group(1).startsWith("Counter done")) {
+                    className = "RunOnce";
+                }
                 String wrapper = "import java.time.*; import lockservice.*;"
-                        + " class %s { LockServiceClient client; void run() throws Exception { %s } }";
+                        + " public class %s extends Snippet { protected void run() throws Exception { %s } }";
                 String source = isProgram ? block.group(1) : wrapper.formatted(className, block.group(1));
                 arguments.add(Files.writeString(classes.resolve(className + ".java"), source).toString());
             }
@@ -65,15 +72,28 @@ class DocumentationTest extends TestService {
     }
 
     @Test
-    void scheduledJobReleasesItsLockOnSigterm() throws Exception {
-        client.lock("digest").forceRelease("An earlier test run may have left a minimum hold time.");
-        Process job = start("ScheduledJob");
-        expectLine(job, "Sending the digest");
+    void jobIsDoneOnlyAfterItSucceeds() throws Exception {
+        client.counters("report:").forEach(earlier -> client.counter(earlier.name()).remove("An earlier test run has left it."));
+        Lease.Task<?> returnWhenInterrupted = lease -> assertThrows(InterruptedException.class, TestService::block);
 
-        terminate(job);
+        assertThrows(IOException.class, () -> runOnce(client, lease -> {
+            throw new IOException();
+        }));
+        assertThrows(LeaseLostException.class, () -> runOnce(client, lease -> {
+            CompletableFuture.runAsync(() -> client.lock("report").forceRelease("test"));
+            returnWhenInterrupted.run(lease);
+        }));
+        assertThrows(ClientClosedException.class, () -> runOnce(other, lease -> {
+            CompletableFuture.runAsync(other::close); // As a shutdown hook does.
+            returnWhenInterrupted.run(lease);
+        }));
+        assertEquals(List.of(), client.counters("report:"));
 
-        assertEquals(List.of(), client.lock("digest").get().holders());
-        assertTrue(client.lock("digest").tryAcquire().isEmpty());
+        List<Lease> runs = new ArrayList<>();
+        runOnce(client, runs::add);
+        assertEquals(1, runs.size());
+        runOnce(client, runs::add);
+        assertEquals(client.counters("report:").size(), runs.size()); // There are two periods if midnight has passed.
     }
 
     @Test
@@ -98,6 +118,15 @@ class DocumentationTest extends TestService {
         client.lock(name).forceRelease("test");
 
         assertEquals(75, example.waitFor());
+    }
+
+    private static void runOnce(LockServiceClient host, Lease.Task<?> job) throws Exception {
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {classes.toUri().toURL()})) {
+            Snippet recipe = (Snippet) loader.loadClass("RunOnce").getConstructor().newInstance();
+            recipe.client = host;
+            recipe.job = job;
+            recipe.run();
+        }
     }
 
     private Process start(String... program) throws IOException {

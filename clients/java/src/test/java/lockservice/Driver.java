@@ -102,7 +102,6 @@ public final class Driver {
                 lost.await();
             }
             case "release" -> leases.get(name).release();
-            case "reopen" -> leases.get(name).reopen();
             case "transact" -> {
                 Object release = Map.of("release", Map.of("leaseId", leases.get(name).id()));
                 return Map.of("succeeded", client.transact(List.of(), List.of(release), List.of()).succeeded());

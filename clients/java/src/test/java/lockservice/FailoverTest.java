@@ -68,11 +68,12 @@ class FailoverTest extends TestService {
     }
 
     @Test
-    void limitOfAWaitingWriteCountsFromItsLastHeartbeat() throws Exception {
-        Consumer<LockServiceClient> take = caller -> Requester.unchecked(() -> caller.rateLimit(name, 1, LONG).take(1, LONG));
+    void heartbeatsDoNotExtendTheLimitOfAWaitingWrite() {
+        Duration wait = Duration.ofSeconds(100);
+        Consumer<LockServiceClient> take = caller -> Requester.unchecked(() -> caller.rateLimit(name, 1, LONG).take(1, wait));
+        Attempt heartbeats = new Attempt(60, new Reply(202, "\n"));
 
-        runInFakeTime(take, new Attempt(300, new Reply(202, "\n")));
-        assertThrows(OutcomeUnknownException.class, () -> runInFakeTime(take, new Attempt(300, FakeService.LOST)));
+        assertThrows(OutcomeUnknownException.class, () -> runInFakeTime(take, heartbeats, new Attempt(60, FakeService.LOST)));
     }
 
     @Test

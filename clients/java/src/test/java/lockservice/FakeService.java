@@ -93,8 +93,7 @@ final class FakeService implements AutoCloseable {
             if (path.endsWith("/leases/revoked")) {
                 reply = Reply.problem(403, "forbidden");
             } else {
-                boolean isPlainRelease = path.endsWith("/release") && !request.body().has("reopen");
-                reply = isPlainRelease ? Reply.ok("{'lost':[]}") : script.answer(request);
+                reply = path.endsWith("/release") ? Reply.ok("{'lost':[]}") : script.answer(request);
             }
         } catch (Exception e) {
             throw new IOException(e);

@@ -46,17 +46,17 @@ class LockTest extends TestService {
     }
 
     @Test
-    void grantsThatRaceWithCancellationAreReleasedDespiteTheirMinimumHold() throws Exception {
+    void grantsThatRaceWithCancellationAreReleased() throws Exception {
         for (int round = 0; round < 20; round++) {
             Lease holder = other.lock(name).acquire();
             awaitWaiters(0);
-            CompletableFuture<Lease> waiter = client.lock(name).withTtl(LONG).withMinHold(LONG).acquireAsync();
+            CompletableFuture<Lease> waiter = client.lock(name).withTtl(LONG).acquireAsync();
             awaitWaiters(1);
 
             Background<Boolean> release = inThread(holder::release);
             Thread.sleep(round);
             if (!waiter.cancel(true)) {
-                waiter.get().reopen();
+                waiter.get().release();
             }
             assertTrue(release.result().get());
         }

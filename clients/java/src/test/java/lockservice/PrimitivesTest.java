@@ -57,15 +57,6 @@ class PrimitivesTest extends TestService {
     }
 
     @Test
-    void jobThatAlreadyRanEndsAWaitAndIsNotAcquired() throws Exception {
-        client.lock(name).withMinHold(LONG).acquire().release();
-        DistributedLock again = other.lock(name).withMinHold(LONG);
-
-        assertEquals("ann", assertThrows(AlreadyRanException.class, again::acquire).details().get("owner").asText());
-        assertTrue(again.tryAcquire().isEmpty());
-    }
-
-    @Test
     void watcherGetsTheStateAndThenChanges() throws Exception {
         BlockingQueue<Event> events = new LinkedBlockingQueue<>();
         BackgroundTask watcher = client.lock(name).watch(events::add);
