@@ -84,6 +84,8 @@ class Model:
         self._config: dict[str, tuple[int, bytes]] = {}
         self._taken: dict[str, int] = {}
         self._ready: dict[str, list[dict[str, Any]]] = {}
+        self._originals: dict[tuple[str, str], str] = {}
+        """The message id for each queue and deduplication key."""
         self._delivered: dict[str, dict[str, Any]] = {}
 
     def answer(self, request: Request) -> Response:
@@ -233,12 +235,18 @@ class Model:
 
     def _queues_enqueue(self, request: Request, name: str) -> Response:
         body = request.json()
-        ids = []
+        ids, duplicates = [], []
         for message in body.get("messages") or [body]:
-            ids.append(f"message-{next(self._numbers)}")
-            values = {"messageId": ids[-1], "body": message["body"], "priority": 0, "enqueuedAt": TIME}
-            self._ready.setdefault(name, []).append({**values, "deliveryCount": 0, "readyAt": 0})
-        return reply(messageIds=ids) if "messages" in body else reply(messageId=ids[0])
+            new_id = f"message-{next(self._numbers)}"
+            ids.append(self._originals.setdefault((name, message.get("deduplicationKey") or new_id), new_id))
+            duplicates.append(ids[-1] != new_id)
+            if not duplicates[-1]:
+                values = {"messageId": new_id, "body": message["body"], "priority": 0, "enqueuedAt": TIME}
+                values |= {"groupId": message.get("groupId"), "traceparent": request.headers.get("traceparent")}
+                self._ready.setdefault(name, []).append({**values, "deliveryCount": 0, "readyAt": 0})
+        if "messages" in body:
+            return reply(messageIds=ids, duplicates=duplicates)
+        return reply(messageId=ids[0], duplicate=duplicates[0])
 
     def _queues_dequeue(self, request: Request, name: str) -> Response:
         body, messages = request.json(), self._ready.setdefault(name, [])
@@ -266,8 +274,11 @@ class Model:
         body, lost = request.json(), []
         for lease in body["leaseIds"]:
             if message := self._delivered.pop(lease, None):
-                message["readyAt"] = time.monotonic() + body.get("delayMs", 1000) / 1000
-                self._ready[name].append(message)
+                is_released = body.get("outcome") == "released"
+                message["deliveryCount"] -= is_released
+                message["readyAt"] = time.monotonic() + body.get("delayMs", 0 if is_released else 1000) / 1000
+                if body.get("outcome") != "rejected":
+                    self._ready[name].append(message)
             else:
                 lost.append(lease)
         nacked = len(body["leaseIds"]) - len(lost)

@@ -126,7 +126,9 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
     else:
         named = {name: run + step[name] for name in NAMES if name in step and step["do"] != "open"}
         sent = {name: value for name, value in {**step, **named}.items() if name != "answer"}
-        generated = {"value": "x" * step["valueLength"]} if "valueLength" in step else {}
+        generated = {
+            name: step.get(name, "").rjust(step[f"{name}Length"], "x") for name in ("value", "reason") if f"{name}Length" in step
+        }
         # Remove the unique prefix that keeps this run's names apart on a shared service.
         result = json.loads(json.dumps(driver.do({**sent, **generated}), ensure_ascii=False).replace(run, ""))
         expect(step.get("answer", {}), result, sent)

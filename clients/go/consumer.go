@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
-	"unicode"
 )
 
 const (
@@ -15,8 +13,6 @@ const (
 	pollTime              = 30 * time.Second
 	maxMessagesPerRequest = 100
 	maxRetryDelay         = 7 * 24 * time.Hour
-	// The service stores at most this many characters of a failure reason.
-	maxReasonLength = 1000
 	// stoppingTimeout is how long a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM.
 	stoppingTimeout = 10 * time.Second
 	// cancellationTime is how long a stopping consumer waits for a handler that it has cancelled.
@@ -24,6 +20,7 @@ const (
 )
 
 var (
+	errRejected          = errors.New("the handler rejected the message")
 	errHandlerAborted    = errors.New("the handler panicked or called runtime.Goexit")
 	errLostWhileHandling = fmt.Errorf("the consumer lost the message's lease before its handler finished: %w", ErrLeaseLost)
 )
@@ -52,7 +49,7 @@ type ConsumeOptions struct {
 //
 // A message is acknowledged if its handler returns nil while the message's lease is held. If the handler returns an error, the message is
 // redelivered later. If it panics, the message is returned to the queue and the panic continues. A message may also be redelivered after
-// a crash, so make the handler idempotent.
+// a crash, so make the handler idempotent. The errors of [ReleaseMessage] and [RejectMessage], even if wrapped, choose other outcomes.
 //
 // The handler's context has the values of ctx but does not end with it, so that a shutdown lets the handler finish. It ends with the cause
 // [ErrLeaseLost] if the message's lease is lost. The message is then redelivered even if the handler returns nil, and OnError receives
@@ -179,10 +176,15 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 		}
 		<-c.busy
 	}()
+	if ctx.Err() != nil || message.Check() != nil {
+		failure = ReleaseMessage(0)
+		return
+	}
 	failure = c.handle(message.lease.Context(withoutCancel{ctx}), message)
 	// A handler may react to its cancelled context by returning nil early. The context is cancelled while a fifth of the lease still
-	// remains, so the service would accept an ack and delete the unfinished message.
-	if failure == nil && errors.Is(message.Check(), ErrLeaseLost) {
+	// remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the cancellation for a
+	// fault of the message, and reject it.
+	if (failure == nil || errors.Is(failure, errRejected)) && errors.Is(message.Check(), ErrLeaseLost) {
 		failure = errLostWhileHandling
 	}
 }
@@ -204,11 +206,16 @@ func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure er
 		defer cancel()
 	}
 	var err error
+	var release releaseError
 	if failure == nil {
 		err = c.queue.Ack(ctx, message)
+	} else if errors.As(failure, &release) {
+		err = c.queue.Release(ctx, release.delay, message)
 	} else {
-		body := omitZero(Object{"reason": failureReason(failure)})
+		body := Object{"reason": fmt.Sprint(failure)}
 		switch {
+		case errors.Is(failure, errRejected):
+			body["outcome"] = "rejected"
 		case errors.Is(failure, ErrStopped):
 			body["delayMs"] = 0
 		case c.options.RetryDelay > 0:
@@ -223,15 +230,6 @@ func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure er
 	if err != nil {
 		c.options.OnError(err, message)
 	}
-}
-
-// failureReason converts an error into one line that the service accepts.
-func failureReason(err error) string {
-	reason := []rune(strings.Join(strings.FieldsFunc(fmt.Sprint(err), unicode.IsControl), " "))
-	if len(reason) > maxReasonLength {
-		reason = reason[:maxReasonLength]
-	}
-	return string(reason)
 }
 
 // withoutCancel has the values of a context but never ends, like context.WithoutCancel in Go 1.21.

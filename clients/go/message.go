@@ -2,6 +2,7 @@ package lockservice
 
 import (
 	"encoding/json"
+	"fmt"
 	"time"
 )
 
@@ -10,10 +11,14 @@ type Message struct {
 	MessageID string          `json:"messageId"`
 	Body      json.RawMessage `json:"body"`
 	Priority  int             `json:"priority"`
-	// DeliveryCount is 1 for the first delivery.
+	// DeliveryCount is 1 for the first delivery. Released deliveries do not count.
 	DeliveryCount int       `json:"deliveryCount"`
 	EnqueuedAt    time.Time `json:"enqueuedAt"`
-	lease         *Lease
+	// GroupID is empty if the message has no group.
+	GroupID string `json:"groupId"`
+	// Traceparent is the W3C trace context of the enqueue, or empty if the producer sent none.
+	Traceparent string `json:"traceparent"`
+	lease       *Lease
 }
 
 // Decode unmarshals the JSON body into the value that body points to.
@@ -30,6 +35,25 @@ func (m *Message) LeaseID() string {
 func (m *Message) Check() error {
 	return m.lease.Check()
 }
+
+// RejectMessage returns an error with which a handler makes its message a dead letter at once. It wraps cause, whose text goes into the
+// message's history.
+func RejectMessage(cause error) error {
+	return withCause(errRejected, cause)
+}
+
+// ReleaseMessage returns an error with which a handler postpones its message without counting the delivery. A negative delay counts as 0,
+// and one beyond 7 days is an ordinary failure.
+func ReleaseMessage(delay time.Duration) error {
+	if delay > maxRetryDelay {
+		return fmt.Errorf("lockservice: the delay must be at most 7 days, but is %v", delay)
+	}
+	return releaseError{longer(delay, 0)}
+}
+
+type releaseError struct{ delay time.Duration }
+
+func (e releaseError) Error() string { return fmt.Sprintf("the message is postponed by %v", e.delay) }
 
 func leaseIDs(messages []*Message) []string {
 	ids := make([]string, len(messages))

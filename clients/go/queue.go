@@ -4,18 +4,30 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"regexp"
 	"time"
 )
 
 const defaultMessageLease = 30 * time.Second
 
+// The service validates a traceparent, but other characters could make the request impossible to send.
+var sendableTraceparent = regexp.MustCompile(`^[0-9a-f-]{55}$`)
+
 // A Queue is a work queue with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. After
 // MaxDeliveries failed deliveries (16 by default), the message becomes a dead letter and is no longer delivered.
-type Queue struct{ resource }
+type Queue struct {
+	resource
+	traceparent string
+}
 
 // Queue returns a handle for the named queue.
 func (c *Client) Queue(name string) *Queue {
-	return &Queue{resource{c, "queues", name}}
+	return &Queue{resource: resource{c, "queues", name}}
+}
+
+// WithTraceparent returns a handle whose enqueues pass a W3C trace context to the consumer. An invalid value is ignored.
+func (q *Queue) WithTraceparent(traceparent string) *Queue {
+	return &Queue{q.resource, sendableTraceparent.FindString(traceparent)}
 }
 
 // Queues lists the queues whose names start with the prefix.
@@ -37,16 +49,23 @@ type MessageOptions struct {
 	GroupID string
 }
 
-// Enqueue enqueues body as JSON and returns the message id. It fails with [ErrQueueFull] if the queue has reached its maximum length.
-func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (string, error) {
+// EnqueueResult is the result of [Queue.Enqueue].
+type EnqueueResult struct {
+	// MessageID is the id of the message, or of the original if the message is a duplicate.
+	MessageID string `json:"messageId"`
+	// Duplicate reports whether the message was dropped because of its DeduplicationKey.
+	Duplicate bool `json:"duplicate"`
+}
+
+// Enqueue enqueues body as JSON. It fails with [ErrQueueFull] if the queue has reached its maximum length.
+func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (EnqueueResult, error) {
 	o := optionsOf(options)
 	message := omitZero(Object{
 		"priority": o.Priority, "delayMs": o.Delay, "ttlMs": option("TTL", o.TTL),
 		"deduplicationKey": o.DeduplicationKey, "groupId": o.GroupID,
 	})
 	message["body"] = body
-	reply, err := sendJSON[struct{ MessageID string }](ctx, q.client.requester, q.post("enqueue", message, 0))
-	return reply.MessageID, err
+	return sendJSON[EnqueueResult](ctx, q.client.requester, q.enqueueCall(message))
 }
 
 // EnqueueAll enqueues up to 100 messages, all or none, and returns their ids.
@@ -55,8 +74,12 @@ func (q *Queue) EnqueueAll(ctx context.Context, bodies ...any) ([]string, error)
 	for i, body := range bodies {
 		messages[i] = Object{"body": body}
 	}
-	reply, err := sendJSON[struct{ MessageIDs []string }](ctx, q.client.requester, q.post("enqueue", Object{"messages": messages}, 0))
+	reply, err := sendJSON[struct{ MessageIDs []string }](ctx, q.client.requester, q.enqueueCall(Object{"messages": messages}))
 	return reply.MessageIDs, err
+}
+
+func (q *Queue) enqueueCall(body Object) call {
+	return q.post("enqueue", body, 0).with("Traceparent", q.traceparent)
 }
 
 // DequeueOptions configures [Queue.Dequeue].
@@ -138,6 +161,16 @@ func (q *Queue) NackAfter(ctx context.Context, delay time.Duration, messages ...
 	return q.settle(ctx, "nack", Object{"delayMs": delay.Milliseconds()}, messages)
 }
 
+// Release returns messages to the queue without counting the delivery. They are redelivered after the delay, from 0 to 7 days.
+func (q *Queue) Release(ctx context.Context, delay time.Duration, messages ...*Message) error {
+	return q.settle(ctx, "nack", Object{"outcome": "released", "delayMs": delay.Milliseconds()}, messages)
+}
+
+// Reject makes messages dead letters at once. The reason goes into their history.
+func (q *Queue) Reject(ctx context.Context, reason string, messages ...*Message) error {
+	return q.settle(ctx, "nack", Object{"outcome": "rejected", "reason": reason}, messages)
+}
+
 func (q *Queue) settle(ctx context.Context, operation string, body Object, messages []*Message) error {
 	body["leaseIds"] = leaseIDs(messages)
 	result, err := q.client.requester.send(ctx, endLease(q.path(operation), body))
@@ -186,7 +219,7 @@ func (q *Queue) returnAbandoned(replay func() (response, error)) {
 		if messages, _ := readMessages(result, 0, 0); len(messages) > 0 {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 			defer cancel()
-			_ = q.NackAfter(ctx, 0, messages...)
+			_ = q.Release(ctx, 0, messages...)
 		}
 	})
 }
@@ -212,10 +245,10 @@ type QueueSettings struct {
 	MaxLength int
 	// MaxDeliveries is how often a message is delivered before it becomes a dead letter.
 	MaxDeliveries int
-	// Backoff is the delay after a message's first nack. It doubles with each further delivery, up to MaxBackoff. Default: 1 s.
+	// Backoff is the delay after a message's first failure. It doubles with each further delivery, up to MaxBackoff. Default: 1 s.
 	// A pointer to 0 redelivers messages at once.
 	Backoff *time.Duration
-	// MaxBackoff is the longest delay after a nack.
+	// MaxBackoff is the longest delay after a failure.
 	MaxBackoff time.Duration
 	// OnDeadLetter is "continue" or "stop". With "stop", a dead letter blocks the later messages that have the same GroupID.
 	OnDeadLetter string

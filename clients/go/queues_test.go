@@ -67,23 +67,36 @@ func TestMessageIsRedeliveredAfterHandlerFails(t *testing.T) {
 	}
 }
 
-func TestHandlerThatReturnsNilAfterLosingItsLeaseDoesNotAcknowledge(t *testing.T) {
+func TestHandlerThatLostItsLeaseNeitherAcknowledgesNorRejects(t *testing.T) {
 	t.Parallel()
-	queue := client.Queue("unfinished")
-	id := must(queue.Enqueue(ctx, 1))(t)
-	consuming, stop := context.WithCancel(ctx)
-	defer stop()
-	var failure error
-	expectError(t, queue.Consume(consuming, func(work context.Context, _ *lockservice.Message) error {
-		stop()
-		lockservice.LoseLease(work)
-		<-work.Done()
-		return nil
-	}, &lockservice.ConsumeOptions{Lease: time.Hour, OnError: func(err error, _ *lockservice.Message) { failure = err }}), nil)
-	if message := must(queue.Message(ctx, id))(t); message.State != "delayed" && message.State != "ready" {
-		t.Errorf("The message was not returned: %+v", message)
+	for name, result := range map[string]error{"unfinished": nil, "misjudged": lockservice.RejectMessage(context.Canceled)} {
+		queue := client.Queue(name)
+		id := must(queue.Enqueue(ctx, 1))(t).MessageID
+		consuming, stop := context.WithCancel(ctx)
+		defer stop()
+		var failure error
+		expectError(t, queue.Consume(consuming, func(work context.Context, _ *lockservice.Message) error {
+			stop()
+			lockservice.LoseLease(work)
+			<-work.Done()
+			return result
+		}, &lockservice.ConsumeOptions{Lease: time.Hour, OnError: func(err error, _ *lockservice.Message) { failure = err }}), nil)
+		if message := must(queue.Message(ctx, id))(t); message.State != "delayed" && message.State != "ready" {
+			t.Errorf("The message of %s was not returned: %+v", name, message)
+		}
+		expectError(t, failure, lockservice.ErrLeaseLost)
 	}
-	expectError(t, failure, lockservice.ErrLeaseLost)
+}
+
+func TestMessageCanBeReleasedAndRejectedWithoutAConsumer(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("outcomes")
+	id := must(queue.Enqueue(ctx, 1))(t).MessageID
+	expectError(t, queue.Release(ctx, 0, must(queue.Dequeue(ctx))(t)...), nil)
+	expectError(t, queue.Reject(ctx, "no such user", must(queue.Dequeue(ctx))(t)...), nil)
+	if message := must(queue.Message(ctx, id))(t); message.State != "dead" || message.DeliveryCount != 1 {
+		t.Errorf("%+v", message)
+	}
 }
 
 func TestMessageLeaseIsExtendedWhileHandlerRuns(t *testing.T) {

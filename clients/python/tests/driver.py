@@ -12,7 +12,7 @@ import threading
 import time
 from typing import Any
 
-from lockservice import AsyncClient, Client, Message, ServiceError
+from lockservice import AsyncClient, Client, Message, RejectMessage, ReleaseMessage, ServiceError
 
 USE_ASYNCIO = "--asyncio" in sys.argv
 leases: dict[str, Any] = {}
@@ -54,12 +54,14 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
         case "get":
             return dict(vars(await result(client.config(step["key"]).get())))
         case "enqueue":
-            await result(client.queue(name).enqueue(step["body"]))
+            options = {"group_id": step.get("groupId"), "deduplication_key": step.get("deduplicationKey")}
+            sent = client.queue(name).enqueue(step["body"], traceparent=step.get("traceparent"), **options)
+            return {"duplicate": (await result(sent)).duplicate}
         case "ack":
             (message,) = await result(client.queue(name).dequeue())
             await result(client.queue(name).ack(message))
         case "work":
-            return {"bodies": await consume(client, step)}
+            return await consume(client, step)
         case "take":
             limit = client.rate_limit(name, step["limit"], step["windowMs"] / 1000)
             return dict(vars(await result(limit.take(wait=wait))))
@@ -73,24 +75,36 @@ def keep(name: str, lease: Any) -> dict[str, Any]:
     return {"fencingToken": lease.fencing_token}
 
 
-async def consume(client: Any, step: dict[str, Any]) -> list[Any]:
+async def consume(client: Any, step: dict[str, Any]) -> dict[str, Any]:
     bodies: list[Any] = []
+    last: dict[str, Any] = {}
     stop: Any = asyncio.Event() if USE_ASYNCIO else threading.Event()
     sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
 
     def handle(message: Message) -> Any:
         bodies.append(message.body)
+        last.update(deliveryCount=message.delivery_count, groupId=message.group_id, traceparent=message.traceparent)
         if len(bodies) == step["count"]:
             stop.set()
         if len(bodies) <= step.get("fail", 0):
-            raise ValueError("The scenario makes this delivery fail.")
+            if step.get("outcome") == "released":
+                raise ReleaseMessage(step["delayMs"] / 1000)
+            raise (RejectMessage if step.get("outcome") == "rejected" else ValueError)(step.get("reason", ""))
         return sleep(step.get("busyMs", 0) / 1000)
 
+    async def stop_after_increment() -> None:
+        await result(client.counter(step["stopAfter"]).increment())
+        stop.set()
+
+    if "stopAfter" in step and USE_ASYNCIO:
+        asyncio.run_coroutine_threadsafe(stop_after_increment(), asyncio.get_running_loop())
+    elif "stopAfter" in step:
+        threading.Thread(target=asyncio.run, args=(stop_after_increment(),)).start()
     retry_delay = step["retryDelayMs"] / 1000 if "retryDelayMs" in step else None
     lease = step.get("leaseMs", 30000) / 1000
     queue, concurrency = client.queue(step["name"]), step.get("concurrency", 1)
     await result(queue.consume(handle, concurrency=concurrency, lease=lease, retry_delay=retry_delay, stop=stop))
-    return bodies
+    return {"bodies": bodies, **last}
 
 
 async def execute_cancellable(client: Any, step: dict[str, Any]) -> dict[str, Any]:

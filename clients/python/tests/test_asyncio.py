@@ -198,7 +198,7 @@ async def test_handler_that_returns_after_losing_its_lease_does_not_acknowledge(
 
     async with AsyncClient(service.url) as client:
         queue = client.queue("async-unfinished")
-        message_id = await queue.enqueue("x")
+        message_id = (await queue.enqueue("x")).message_id
         await queue.consume(handle, lease=3600, stop=stop)
         assert (await queue.message(message_id)).state in ("delayed", "ready")
 
@@ -207,7 +207,7 @@ def test_handler_that_swallows_the_cancellation_of_all_tasks_does_not_acknowledg
     client: Client, service: LocalService
 ) -> None:
     queue = client.queue("all-cancelled")
-    message_id = queue.enqueue("x")
+    message_id = queue.enqueue("x").message_id
     started = asyncio.Event()
 
     async def handle(message: Message) -> None:

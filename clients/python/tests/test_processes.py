@@ -117,7 +117,7 @@ def test_sys_exit_in_a_handler_returns_the_message_and_exits(
     """
     queue = client.queue("exits")
     queue.set(max_deliveries=100, backoff=3600, max_backoff=3600)
-    message_id = queue.enqueue("x")
+    message_id = queue.enqueue("x").message_id
     assert run_program(service.url, program) == (3, "")
     stored = queue.message(message_id)
     assert (stored.state, stored.deliveries[0].reason) == ("delayed", "SystemExit: 3")

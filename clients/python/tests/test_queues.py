@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from lockservice import Client, Message, NewMessage, NotFound
+from lockservice import Client, Message, NewMessage, NotFound, RejectMessage, ReleaseMessage
 
 from .support import SHORT_TTL, TIMEOUT, FaultyProxy, eventually, renewed
 
@@ -26,6 +26,20 @@ def test_messages_can_be_dequeued_and_settled_manually(client: Client) -> None:
     assert queue.messages() == []
 
 
+def test_nack_can_release_and_reject(client: Client) -> None:
+    queue = client.queue("outcomes")
+    first, second = queue.enqueue_all([NewMessage("x", deduplication_key="k")] * 2)
+    assert (first.duplicate, second.duplicate) == (False, True)
+    queue.nack(*queue.dequeue(wait=TIMEOUT), outcome="released")
+    queue.nack(*queue.dequeue(wait=TIMEOUT), outcome="rejected")
+    assert [past.ended for past in queue.message(first.message_id).deliveries] == ["released", "rejected"]
+
+
+def test_release_beyond_seven_days_is_invalid() -> None:
+    with pytest.raises(ValueError, match="7 days"):
+        ReleaseMessage(timedelta(days=8))
+
+
 def test_messages_of_one_group_are_delivered_one_at_a_time(client: Client) -> None:
     queue = client.queue("grouped")
     queue.enqueue_all([NewMessage("a", group_id="7"), NewMessage("b", group_id="7")])
@@ -35,7 +49,7 @@ def test_messages_of_one_group_are_delivered_one_at_a_time(client: Client) -> No
 def test_single_messages_can_be_inspected_and_changed(client: Client) -> None:
     queue = client.queue("prints")
     queue.set(max_deliveries=1)
-    _, second = queue.enqueue_all(["page 1", "page 2"])
+    second = queue.enqueue_all(["page 1", "page 2"])[1].message_id
     (page,) = queue.dequeue(wait=TIMEOUT)
     queue.nack(page, reason="no paper")
     stored = queue.message(page.message_id)
@@ -80,7 +94,7 @@ def test_queue_backoff_applies_unless_retry_delay_overrides_it(
 ) -> None:
     queue, stop = client.queue(f"backoff-{state}"), threading.Event()
     queue.set(backoff=timedelta(hours=1), max_backoff=timedelta(hours=1))
-    message_id = queue.enqueue("x")
+    message_id = queue.enqueue("x").message_id
 
     def fail(message: Message) -> None:
         stop.set()
@@ -105,7 +119,7 @@ def test_handlers_that_would_not_run_are_rejected_before_dequeuing(client: Clien
             pass
 
     queue = client.queue("unsuitable")
-    message_id = queue.enqueue("x")
+    message_id = queue.enqueue("x").message_id
     handlers: list[Any] = [coroutine, functools.partial(coroutine), AsyncCallable(), generator, None]
     for handler in handlers:
         with pytest.raises(TypeError):
@@ -115,19 +129,22 @@ def test_handlers_that_would_not_run_are_rejected_before_dequeuing(client: Clien
 
 def test_handler_that_returns_a_coroutine_does_not_acknowledge(client: Client) -> None:
     queue = client.queue("wrapped")
-    message_id = queue.enqueue("x")
+    message_id = queue.enqueue("x").message_id
     with pytest.raises(TypeError, match="returned a coroutine"):
         queue.consume(lambda message: asyncio.sleep(0))
     assert queue.message(message_id).state in ("ready", "delayed")
 
 
-def test_handler_that_returns_after_losing_its_lease_does_not_acknowledge(client: Client) -> None:
-    queue, stop = client.queue("unfinished"), threading.Event()
-    message_id = queue.enqueue("x")
+@pytest.mark.parametrize("rejects", [False, True])
+def test_handler_that_lost_its_lease_neither_acknowledges_nor_rejects(client: Client, rejects: bool) -> None:
+    queue, stop = client.queue(f"unfinished-{rejects}"), threading.Event()
+    message_id = queue.enqueue("x").message_id
 
     def handle(message: Message) -> None:
         stop.set()
         message.lost.set()  # As after failed renewals, the service would still accept an ack.
+        if rejects:
+            raise RejectMessage
 
     queue.consume(handle, lease=3600, stop=stop)
     assert queue.message(message_id).state in ("delayed", "ready")

@@ -47,3 +47,17 @@ async def test_task_that_outlasts_the_shutdown_timeout_is_cancelled(client: Clie
         await consumer.queue("overdue-task").consume(handle, lease=3600, shutdown_timeout=0.1, stop=stop)
     assert cancelled.is_set()
     assert client.queue("overdue-task").get().ready == 1
+
+
+@async_test
+async def test_shutdown_counts_only_the_deliveries_that_were_started(client: Client, service: LocalService) -> None:
+    queue, stop = client.queue("half-started"), asyncio.Event()
+    queue.enqueue_all(["started", "unstarted"])
+
+    async def handle(message: Message) -> None:
+        stop.set()
+        await asyncio.Event().wait()
+
+    async with AsyncClient(service.url) as consumer:
+        await consumer.queue(queue.name).consume(handle, concurrency=2, lease=3600, shutdown_timeout=0, stop=stop)
+    assert {message.body: message.delivery_count for message in queue.messages()} == {"started": 1, "unstarted": 0}

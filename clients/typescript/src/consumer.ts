@@ -21,9 +21,6 @@ const STOPPING_TIMEOUT_MS = 10_000;
 /** How long a stopping consumer waits for a handler that it has cancelled. */
 const CANCELLATION_MS = 3_000;
 
-/** The service stores at most this many characters of a failure reason. */
-const MAX_REASON_LENGTH = 1_000;
-
 /** A delivered message. Its secret `leaseId` is omitted when the message is logged, serialized or spread. */
 export type Message<T> = Schemas["MessageReply"] & { body: T };
 
@@ -32,6 +29,23 @@ export type Message<T> = Schemas["MessageReply"] & { body: T };
  * handler returns normally, and another consumer may receive it. The same happens when `shutdownTimeoutMs` has elapsed.
  */
 export type Handler<T> = (message: Message<T>, lease: Omit<Held, "fencingToken">) => unknown;
+
+/** Throw this from a handler to make the message a dead letter at once. Its text goes into the message's history. */
+export class RejectMessage extends Error {
+  override readonly name = "RejectMessage";
+}
+
+/** Throw this from a handler to postpone the message by `delayMs`, from 0 to 7 days, without counting the delivery. */
+export class ReleaseMessage extends Error {
+  override readonly name = "ReleaseMessage";
+
+  constructor(readonly delayMs: number) {
+    super(`The message is postponed by ${delayMs} ms.`);
+    if (checkDuration("delayMs", delayMs) > MAX_RETRY_DELAY_MS) {
+      throw new RangeError(`delayMs must be at most ${MAX_RETRY_DELAY_MS}, but got ${delayMs}.`);
+    }
+  }
+}
 
 export interface ConsumeOptions {
   /** How many messages are processed at the same time. Default: 1. */
@@ -66,7 +80,7 @@ export async function returnAbandoned(requester: Requester, queue: string, repla
     if (leaseIds.length > 0) {
       const signal = AbortSignal.timeout(STOPPING_TIMEOUT_MS);
       const path = resourcePath("queues", queue, "nack");
-      await requester.send({ method: "POST", path, body: { leaseIds, delayMs: 0 }, signal, endsLeases: true });
+      await requester.send({ method: "POST", path, body: { leaseIds, outcome: "released" }, signal, endsLeases: true });
     }
   } catch {
     // The messages are redelivered when their leases expire.
@@ -189,15 +203,16 @@ export class Consumer<T> {
     this.#renewer.add(lease);
     let settlement = this.#post("ack", { leaseIds: [leaseId] });
     try {
+      if (this.#isStopping || !lease.isHeld) {
+        throw new ReleaseMessage(0);
+      }
+
       await this.#runHandler(message, lease);
       // A handler may react to its aborted signal by returning early. The signal is aborted shortly before the lease expires, so the
       // service would still accept an ack and delete the unfinished message.
       lease.check();
     } catch (error) {
-      void this.#report(error, message);
-      const reason = [...describe(error)].slice(0, MAX_REASON_LENGTH).join("");
-      const delayMs = error instanceof HandlerCancelled ? 0 : this.#options.retryDelayMs;
-      settlement = this.#post("nack", { leaseIds: [leaseId], delayMs, reason });
+      settlement = this.#post("nack", { leaseIds: [leaseId], ...this.#reportFailure(error, message, lease) });
     }
 
     try {
@@ -208,6 +223,22 @@ export class Consumer<T> {
       lease.markReleased();
       this.#renewer.remove(lease);
     }
+  }
+
+  /** Reports a handler's error, unless it is routine, and returns the fields of the nack. */
+  #reportFailure(error: unknown, message: Message<T>, lease: Lease): object {
+    if (error instanceof ReleaseMessage) {
+      return { outcome: "released", delayMs: Math.ceil(error.delayMs) };
+    }
+
+    void this.#report(error, message);
+    const reason = describe(error);
+    // After a loss, the handler may have mistaken its aborted signal for a fault of the message.
+    if (error instanceof RejectMessage && lease.isHeld) {
+      return { outcome: "rejected", reason };
+    }
+
+    return { delayMs: error instanceof HandlerCancelled ? 0 : this.#options.retryDelayMs, reason };
   }
 
   /** Throws `HandlerCancelled` if the handler outlasts the shutdown timeout, however it ends and even if it does not end. */
@@ -315,14 +346,10 @@ function checkConsumeOptions(options: ConsumeOptions): void {
   }
 }
 
-/** Converts anything that a handler can throw into one line that the service accepts as a failure reason. */
+/** Converts anything that a handler can throw into text. */
 function describe(error: unknown): string {
   try {
-    return (
-      String(error)
-        .replace(/[\p{Cc}\p{Cs}]+/gu, " ")
-        .trim() || "Handler failed"
-    );
+    return String(error);
   } catch {
     return "Handler failed";
   }

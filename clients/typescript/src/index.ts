@@ -1,7 +1,7 @@
 export type { Int64 } from "./arguments.js";
 export { Client } from "./client.js";
 export type { ConfigValue } from "./config.js";
-export type { ConsumeOptions, Handler, Message } from "./consumer.js";
+export { type ConsumeOptions, type Handler, type Message, RejectMessage, ReleaseMessage } from "./consumer.js";
 export type { Counter, IncrementOptions, IncrementResult } from "./counters.js";
 export type { CampaignOptions, Leadership, LeaderTask } from "./elections.js";
 export * from "./errors.js";
@@ -10,5 +10,6 @@ export type { Held, Lease } from "./lease.js";
 export type { Listing, ListOptions } from "./listing.js";
 export type { LockLease, LockOptions } from "./locks.js";
 export type { ClientOptions, Logger } from "./options.js";
+export type { EnqueueOptions, EnqueueResult } from "./queues.js";
 export type { Conditions } from "./request.js";
 export type { Transaction } from "./transactions.js";

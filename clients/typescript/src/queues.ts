@@ -7,7 +7,19 @@ import type { Listing, ListOptions } from "./listing.js";
 import { pathSegment, readJson, resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
 
-export type EnqueueOptions = Omit<Schemas["NewMessage"], "body">;
+export interface TraceOptions {
+  /** A W3C trace context, which the consumer receives. An invalid value is ignored. */
+  traceparent?: string | undefined;
+}
+
+export type EnqueueOptions = Omit<Schemas["NewMessage"], "body"> & TraceOptions;
+
+export interface EnqueueResult {
+  /** For a duplicate, the id of the original message. */
+  messageId: string;
+  /** Whether the message was dropped because of its `deduplicationKey`. */
+  duplicate: boolean;
+}
 
 /**
  * Work queues with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. After
@@ -25,25 +37,32 @@ export class Queues {
     this.#owner = owner;
   }
 
-  /** Enqueues `body` as JSON and returns the message id. The message is enqueued once, even if the request is retried. */
-  async enqueue(name: string, body: unknown, options: EnqueueOptions = {}): Promise<string> {
+  /** Enqueues `body` as JSON. The message is enqueued once, even if the request is retried. */
+  async enqueue(name: string, body: unknown, options: EnqueueOptions = {}): Promise<EnqueueResult> {
     if (body === undefined) {
       throw new TypeError("body must not be undefined. Use null for a message without content.");
     }
 
-    return (await this.enqueueAll(name, [{ ...checkOptions(options), body }]))[0]!;
+    const { traceparent, ...message } = checkOptions(options);
+    return (await this.enqueueAll(name, [{ ...message, body }], { traceparent }))[0]!;
   }
 
-  /** Enqueues up to 100 messages, all or none, and returns their ids. */
-  async enqueueAll(name: string, messages: Schemas["NewMessage"][]): Promise<string[]> {
+  /** Enqueues up to 100 messages, all or none, and returns a result for each. */
+  async enqueueAll(name: string, messages: Schemas["NewMessage"][], options: TraceOptions = {}): Promise<EnqueueResult[]> {
     messages.forEach((message) => checkFields(message, MESSAGE));
-    return (await this.#post<Schemas["EnqueueReply"]>(name, "enqueue", { messages })).messageIds!;
+    const { traceparent = "" } = checkFields(options, { traceparent: "string" });
+    // The service validates the value, but other characters could make the request impossible to send.
+    const headers = /^[0-9a-f-]{55}$/.test(traceparent) ? { traceparent } : {};
+    const path = resourcePath("queues", name, "enqueue");
+    const reply = await this.#requester.json<Schemas["EnqueueReply"]>({ method: "POST", path, body: { messages }, headers });
+    return reply.messageIds!.map((messageId, index) => ({ messageId, duplicate: reply.duplicates![index]! }));
   }
 
   /**
    * Runs `handler` for each message, and retries through outages. A message is acknowledged when its handler has returned, or its promise
    * has resolved, while the message's lease is held. If the handler throws or the lease was lost, the message is redelivered later. It may
    * also be redelivered after a crash, so make the handler idempotent. A handler that gives up early, as on a shutdown, must throw.
+   * `ReleaseMessage` and `RejectMessage` choose the other outcomes.
    *
    * Resolves after `options.signal` is aborted or the client is closed, once the running handlers have finished or have been cancelled
    * (`shutdownTimeoutMs`). Rejects on a permanent error, such as `Forbidden`. While it is stopping, it retries each ack or nack for at most
@@ -76,8 +95,15 @@ export class Queues {
     return this.#settle(name, "ack", { leaseIds }, { acked: leaseIds.length, lost: [] });
   }
 
-  /** Returns messages to the queue. They are redelivered after `delayMs`, or else after the queue's backoff. */
-  async nack(name: string, leaseIds: string[], options: { delayMs?: number; reason?: string } = {}): Promise<Schemas["NackReply"]> {
+  /**
+   * Returns messages to the queue. They are redelivered after `delayMs`, or else after the queue's backoff. With the `outcome` `released`,
+   * the delivery does not count and there is no backoff. With `rejected`, the messages become dead letters at once.
+   */
+  async nack(
+    name: string,
+    leaseIds: string[],
+    options: Partial<Omit<Schemas["NackRequest"], "leaseIds">> = {},
+  ): Promise<Schemas["NackReply"]> {
     return this.#settle(name, "nack", { leaseIds, ...checkFields(options, NACK) }, { nacked: leaseIds.length, lost: [] });
   }
 

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Lease, ServiceError } from "lockservice";
+import { Client, type Lease, type Message, RejectMessage, ReleaseMessage, ServiceError } from "lockservice";
 
 type Step = Record<string, any>;
 
@@ -50,14 +50,16 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return client.config.put(key, step.value, step.etag ? { ifMatch: step.etag } : {});
     case "get":
       return client.config.get(key);
-    case "enqueue":
-      return void (await client.queues.enqueue(name, step.body));
+    case "enqueue": {
+      const { groupId, deduplicationKey, traceparent } = step;
+      return client.queues.enqueue(name, step.body, { groupId, deduplicationKey, traceparent });
+    }
     case "ack": {
       const [message] = await client.queues.dequeue(name);
       return void (await client.queues.ack(name, [message!.leaseId]));
     }
     case "work":
-      return { bodies: await work(step, step.count, step.fail ?? 0) };
+      return work(step, step.count, step.fail ?? 0);
     case "take":
       return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, waitMs }, signal);
     case "locks": {
@@ -79,10 +81,16 @@ function keep(name: string, lease: Lease): object {
   return { fencingToken: lease.fencingToken };
 }
 
-async function work(step: Step, count: number, fail: number): Promise<unknown[]> {
+async function work(step: Step, count: number, fail: number): Promise<object> {
   const bodies: unknown[] = [];
   const stop = new AbortController();
-  const handle = async ({ body }: { body: unknown }) => {
+  if (step.stopAfter) {
+    void client.counters.increment(step.stopAfter).then(() => stop.abort());
+  }
+
+  let last = {};
+  const handle = async ({ body, deliveryCount, groupId, traceparent }: Message<unknown>) => {
+    last = { deliveryCount, groupId, traceparent };
     const calls = bodies.push(body);
     if (calls === count) {
       stop.abort();
@@ -90,12 +98,13 @@ async function work(step: Step, count: number, fail: number): Promise<unknown[]>
 
     await sleep(step.busyMs ?? 0);
     if (calls <= fail) {
-      throw new Error("Scripted failure.");
+      const Failure = step.outcome === "rejected" ? RejectMessage : Error;
+      throw step.outcome === "released" ? new ReleaseMessage(step.delayMs) : new Failure(step.reason);
     }
   };
   const { concurrency, leaseMs = 30_000, retryDelayMs } = step;
   await client.queues.consume(step.name, handle, { concurrency, leaseMs, retryDelayMs, signal: stop.signal });
-  return bodies;
+  return { bodies, ...last };
 }
 
 for await (const line of createInterface(process.stdin)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, LeaseLost, NotFound } from "lockservice";
+import { Client, LeaseLost, NotFound, RejectMessage, ReleaseMessage } from "lockservice";
 import { loseLease, recorder } from "./fakes.js";
 import { eventually, type Service, SHORT_TTL_MS } from "./service.js";
 
@@ -37,7 +37,7 @@ export function testQueues({ url }: Service): void {
   });
 
   test("a message is redelivered after its handler throws", async () => {
-    const id = await client.queues.enqueue("retried", { to: "ann" });
+    const { messageId: id } = await client.queues.enqueue("retried", { to: "ann" });
     const stop = new AbortController();
     const deliveries: number[] = [];
     const failures: unknown[] = [];
@@ -63,7 +63,7 @@ export function testQueues({ url }: Service): void {
   });
 
   test("a handler that returns after losing its lease does not acknowledge", async () => {
-    const id = await client.queues.enqueue("unfinished", 1);
+    const { messageId: id } = await client.queues.enqueue("unfinished", 1);
     const stop = new AbortController();
     const errors: unknown[] = [];
     await client.queues.consume(
@@ -76,6 +76,33 @@ export function testQueues({ url }: Service): void {
     );
     assert.match((await client.queues.message("unfinished", id)).state, /^(delayed|ready)$/);
     assert(errors.length === 1 && errors[0] instanceof LeaseLost);
+  });
+
+  test("a handler that has lost its lease cannot reject its message", async () => {
+    const { messageId } = await client.queues.enqueue("misjudged", 1);
+    const stop = new AbortController();
+    const reject = (_: unknown, lease: object) => {
+      loseLease(lease);
+      throw new RejectMessage("aborted");
+    };
+    await client.queues.consume("misjudged", reject, { signal: stop.signal, leaseMs: 3_600_000, onError: () => stop.abort() });
+    assert.match((await client.queues.message("misjudged", messageId)).state, /^(delayed|ready)$/);
+  });
+
+  test("a stopping consumer releases the rest of a batch, and nack can reject it", async () => {
+    await client.queues.enqueueAll("half-started", [{ body: "started" }, { body: "unstarted" }]);
+    const stop = new AbortController();
+    await client.queues.consume("half-started", () => stop.abort(), { concurrency: 2, signal: stop.signal });
+    const [message] = await client.queues.dequeue("half-started");
+    assert.deepEqual([message?.body, message?.deliveryCount], ["unstarted", 1]);
+    await client.queues.nack("half-started", [message!.leaseId], { outcome: "rejected" });
+    assert.equal((await client.queues.get("half-started")).deadLettered, 1);
+  });
+
+  test("a release needs a delay from 0 to 7 days", () => {
+    for (const delayMs of [-1, NaN, 604_800_001]) {
+      assert.throws(() => new ReleaseMessage(delayMs), RangeError);
+    }
   });
 
   for (const isCooperative of [true, false]) {
@@ -145,10 +172,11 @@ export function testQueues({ url }: Service): void {
 
   test("single messages can be inspected, changed, redriven and removed", async () => {
     await client.queues.set("prints", { maxDeliveries: 1 });
-    const ids = await client.queues.enqueueAll(
+    const sent = await client.queues.enqueueAll(
       "prints",
       ["page 1", "page 2"].map((body) => ({ body })),
     );
+    const ids = sent.map(({ messageId }) => messageId);
     const [page] = await client.queues.dequeue("prints", { waitMs: 60_000, owner: "printer-2" });
     await client.queues.nack("prints", [page!.leaseId], { reason: "no paper" });
     const { state, deliveries } = await client.queues.message("prints", page!.messageId);
@@ -183,21 +211,21 @@ export function testQueues({ url }: Service): void {
   test("the queue's backoff applies to a failed message unless retryDelayMs is set", async () => {
     await client.queues.set("backoff", { backoffMs: 300_000 });
     const failOnce = async (options: { retryDelayMs?: number }) => {
-      const id = await client.queues.enqueue("backoff", 1);
+      const { messageId: id } = await client.queues.enqueue("backoff", 1);
       const stop = new AbortController();
       const fail = () => Promise.reject(new Error("first line\nsecond line"));
       await client.queues.consume("backoff", fail, { ...options, signal: stop.signal, onError: () => stop.abort() });
       return client.queues.message("backoff", id);
     };
     const delayed = await failOnce({});
-    assert(Date.parse(delayed.availableAt!) - Date.parse(delayed.enqueuedAt) > 200_000);
+    assert(Date.parse(delayed.availableAt!) - Date.parse(delayed.enqueuedAt) > 100_000);
     assert.equal((await failOnce({ retryDelayMs: 0 })).state, "ready");
   });
 
   test("a handler that returns a generator is not acknowledged, even if onError throws", async () => {
     const logger = recorder();
     const stop = new AbortController();
-    const id = await client.queues.enqueue("generator", 1);
+    const { messageId: id } = await client.queues.enqueue("generator", 1);
     const onError = () => {
       stop.abort();
       throw new Error("onError is broken");

@@ -116,8 +116,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 ? new() { ["value"] = JsonNode.Parse(found.Bytes), ["etag"] = found.ETag }
                 : Failure(ErrorCodes.NotFound);
         case "enqueue":
-            await client.Queues.EnqueueAsync(name, Json("body"), stop);
-            return [];
+            return await QueueSteps.EnqueueAsync(client, name, Json("body"), step);
         case "ack":
             // The client acknowledges only through a consumer, which reports a rejected ack in its log.
             using (var received = new CancellationTokenSource())
@@ -126,33 +125,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
             }
             return log.Last.Contains(ErrorCodes.LeaseLost, StringComparison.Ordinal) ? Failure(ErrorCodes.LeaseLost) : [];
         case "work":
-            JsonArray bodies = [];
-            using (var enough = new CancellationTokenSource())
-            {
-                await client.Queues.ConsumeAsync(
-                    name,
-                    HandleAsync,
-                    new()
-                    {
-                        Concurrency = (int?)step["concurrency"] ?? 1,
-                        Lease = Time("leaseMs", 30_000),
-                        RetryDelay = step["retryDelayMs"] is null ? null : Time("retryDelayMs", 0),
-                    },
-                    enough.Token
-                );
-                async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken lost)
-                {
-                    lock (bodies)
-                    {
-                        bodies.Add(JsonNode.Parse(message.Body.Utf8.Span));
-                    }
-
-                    await Task.Delay(Time("busyMs", 0), TimeProvider.System, lost);
-                    await (bodies.Count == (int)step["count"]! ? enough.CancelAsync() : Task.CompletedTask);
-                    _ = bodies.Count > ((int?)step["fail"] ?? 0) ? 0 : throw new InvalidOperationException("This one was to fail.");
-                }
-            }
-            return new() { ["bodies"] = bodies };
+            return await QueueSteps.WorkAsync(client, name, step);
         case "take":
             TakeRateLimitReply taken = await client.RateLimits.TakeAsync(
                 name,

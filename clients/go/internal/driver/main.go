@@ -16,9 +16,11 @@ import (
 // A step has the fields of all kinds of steps.
 type step struct {
 	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
+	GroupID, DeduplicationKey, Traceparent                 string
+	Outcome, Reason, StopAfter                             string
 	URLs                                                   []string
 	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
-	LeaseMs, BusyMs, RetryDelayMs, By                      int64
+	LeaseMs, BusyMs, RetryDelayMs, DelayMs, By             int64
 	Permits, Limit, Count, Fail, Concurrency               int
 	RetryTooManyRequests, WaitForever                      bool
 	Value, Body                                            json.RawMessage
@@ -109,7 +111,8 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		value, err := client.Config(s.Key).Get(ctx)
 		return Object{"value": json.RawMessage(value.Body), "etag": value.ETag}, err
 	case "enqueue":
-		_, err = client.Queue(s.Name).Enqueue(ctx, s.Body)
+		options := &MessageOptions{GroupID: s.GroupID, DeduplicationKey: s.DeduplicationKey}
+		return client.Queue(s.Name).WithTraceparent(s.Traceparent).Enqueue(ctx, s.Body, options)
 	case "ack":
 		var messages []*Message
 		if messages, err = client.Queue(s.Name).Dequeue(ctx); err == nil {
@@ -150,10 +153,16 @@ func (s step) consume(ctx context.Context) (any, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	var mu sync.Mutex
-	var bodies []json.RawMessage
+	bodies, last := []json.RawMessage{}, &Message{}
+	if s.StopAfter != "" {
+		go func() {
+			_, _ = client.Counter(s.StopAfter).Increment(ctx, 1)
+			stop()
+		}()
+	}
 	err := client.Queue(s.Name).Consume(ctx, func(_ context.Context, message *Message) error {
 		mu.Lock()
-		bodies = append(bodies, message.Body)
+		bodies, last = append(bodies, message.Body), message
 		calls := len(bodies)
 		mu.Unlock()
 		if calls == s.Count {
@@ -161,11 +170,22 @@ func (s step) consume(ctx context.Context) (any, error) {
 		}
 		time.Sleep(ms(s.BusyMs))
 		if calls <= s.Fail {
-			return errors.New("scripted failure")
+			return fmt.Errorf("scripted: %w", s.failure())
 		}
 		return nil
 	}, &ConsumeOptions{Concurrency: s.Concurrency, Lease: ms(s.LeaseMs), RetryDelay: ms(s.RetryDelayMs)})
-	return Object{"bodies": bodies}, err
+	return Object{"bodies": bodies, "deliveryCount": last.DeliveryCount, "groupId": last.GroupID, "traceparent": last.Traceparent}, err
+}
+
+func (s step) failure() error {
+	switch s.Outcome {
+	case "released":
+		return ReleaseMessage(ms(s.DelayMs))
+	case "rejected":
+		return RejectMessage(errors.New(s.Reason))
+	default:
+		return errors.New(s.Reason)
+	}
 }
 
 func ms(count int64) time.Duration {

@@ -11,7 +11,7 @@ from ._async.once import AsyncOnce, AsyncTurn
 from ._async.queues import AsyncQueue
 from ._async.rate_limits import AsyncRateLimit
 from ._async.semaphores import AsyncPermitLease, AsyncSemaphore
-from ._leases.message import Message
+from ._leases.message import Message, RejectMessage, ReleaseMessage
 from ._sync.client import Client
 from ._sync.config import Config
 from ._sync.counters import Counter
@@ -41,7 +41,7 @@ from .errors import (
     Unauthorized,
     Unavailable,
 )
-from .models import ConfigValue, Event, NewMessage, TransactionResult
+from .models import ConfigValue, EnqueueResult, Event, NewMessage, TransactionResult
 
 __all__ = [
     "AsyncClient",
@@ -66,6 +66,7 @@ __all__ = [
     "Counter",
     "CounterOutOfRange",
     "Election",
+    "EnqueueResult",
     "Event",
     "Forbidden",
     "Group",
@@ -90,6 +91,8 @@ __all__ = [
     "QueueFull",
     "RateLimit",
     "RateLimited",
+    "RejectMessage",
+    "ReleaseMessage",
     "Semaphore",
     "ServiceError",
     "TooFewMembers",

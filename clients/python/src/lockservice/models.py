@@ -233,10 +233,18 @@ class NewMessage:
 
 
 @dataclass(frozen=True)
+class EnqueueResult:
+    message_id: str
+    """For a duplicate, the id of the original message."""
+    duplicate: bool
+    """Whether the message was dropped because of its ``deduplication_key``."""
+
+
+@dataclass(frozen=True)
 class PastDelivery:
     at: datetime
     ended: str
-    """How the delivery ended, for example ``nacked`` or ``expired``."""
+    """``leased``, ``failed``, ``released``, ``rejected`` or ``expired``."""
     owner: str | None = None
     reason: str | None = None
 

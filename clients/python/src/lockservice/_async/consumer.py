@@ -100,6 +100,8 @@ class AsyncConsumer:
             exit_forked_child(None)
 
     async def _handle(self, message: Message) -> None:
+        if not self._deliveries.try_start(message):
+            return
         failure: BaseException | None = None
         try:
             await self._call_handler(message)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal
 
@@ -11,7 +12,7 @@ from .._http.messages import ending_request, keyed_request, path_segment
 from .._json import duration_fields, fields, parse
 from .._leases.message import Message
 from ..errors import LeaseLost
-from ..models import NewMessage, QueueState, StoredMessage
+from ..models import EnqueueResult, NewMessage, QueueState, StoredMessage
 from .consumer import AsyncConsumer
 from .deliveries import AsyncDeliveries
 from .resource import AsyncResource
@@ -36,8 +37,9 @@ class AsyncQueue(AsyncResource):
         ttl: Duration | None = None,
         deduplication_key: str | None = None,
         group_id: str | None = None,
-    ) -> str:
-        """Enqueues a message exactly once and returns its id. Raises ``QueueFull`` at the maximum length.
+        traceparent: str | None = None,
+    ) -> EnqueueResult:
+        """Enqueues a message exactly once. Raises ``QueueFull`` at the maximum length.
 
         Args:
             body: Any JSON-serializable value.
@@ -46,16 +48,18 @@ class AsyncQueue(AsyncResource):
             ttl: The time after which the message is dropped if it has not been processed.
             deduplication_key: Further messages with this key are dropped within the queue's deduplication window.
             group_id: Messages of one group are delivered one at a time, in order.
+            traceparent: A W3C trace context, which the consumer receives. An invalid value is ignored.
         """
         message = NewMessage(body, priority, delay, ttl, deduplication_key, group_id)
-        return str((await self._post("enqueue", message.to_json()))["messageId"])
+        return parse(EnqueueResult, await self._enqueue(message.to_json(), traceparent))
 
-    async def enqueue_all(self, messages: Iterable[Any]) -> list[str]:
-        """Atomically enqueues up to 100 messages, each a body or a ``NewMessage``, and returns their ids."""
+    async def enqueue_all(self, messages: Iterable[Any], *, traceparent: str | None = None) -> list[EnqueueResult]:
+        """Atomically enqueues up to 100 messages, each a body or a ``NewMessage``, and returns a result for each."""
         if isinstance(messages, str | bytes | Mapping):
             raise TypeError(f"Expected a list of messages, but got a {type(messages).__name__}. Use enqueue for one.")
         batch = [(item if isinstance(item, NewMessage) else NewMessage(item)).to_json() for item in messages]
-        return list((await self._post("enqueue", {"messages": batch}))["messageIds"])
+        reply = await self._enqueue({"messages": batch}, traceparent)
+        return list(map(EnqueueResult, reply["messageIds"], reply["duplicates"]))
 
     async def consume(
         self,
@@ -72,7 +76,8 @@ class AsyncQueue(AsyncResource):
         A message is acknowledged when its handler returns while the message's lease is held. It is returned to the
         queue if the handler raises, or if ``message.lost`` was set, which does not interrupt the handler. A handler
         that gives up early for any other reason, such as ``stop``, must raise. A message can also be delivered again
-        after a crash, so handlers should be idempotent.
+        after a crash, so handlers should be idempotent. Raise ``ReleaseMessage`` to postpone a message without
+        counting the delivery, or ``RejectMessage`` to make it a dead letter at once.
 
         Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
         handlers. A second interrupt or cancellation ends that wait. If a handler calls ``sys.exit``, its message is
@@ -96,7 +101,7 @@ class AsyncQueue(AsyncResource):
         if not isinstance(concurrency, int) or concurrency < 1:
             raise ValueError(f"concurrency must be an integer of at least 1, but is {concurrency!r}.")
         timeout = to_seconds("shutdown_timeout", shutdown_timeout, allow_infinite=True)
-        await AsyncConsumer(AsyncDeliveries(self, lease, retry_delay), handler, concurrency, timeout).run(stop)
+        await AsyncConsumer(AsyncDeliveries(self, lease, retry_delay, stop), handler, concurrency, timeout).run(stop)
 
     async def dequeue(self, max_messages: int = 1, *, wait: Duration = 0, lease: Duration = 30) -> list[Message]:
         """Leases up to ``max_messages`` (at most 100). Returns an empty list if none arrives within ``wait``.
@@ -117,13 +122,20 @@ class AsyncQueue(AsyncResource):
             ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
             raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
 
-    async def nack(self, *messages: Message, delay: Duration | None = None, reason: str | None = None) -> None:
+    async def nack(
+        self,
+        *messages: Message,
+        outcome: Literal["failed", "released", "rejected"] = "failed",
+        delay: Duration | None = None,
+        reason: str | None = None,
+    ) -> None:
         """Returns messages for redelivery after ``delay``, or by default after the queue's backoff.
 
-        ``reason`` is stored in each message's delivery history.
+        With ``released``, the delivery does not count and there is no backoff. With ``rejected``, the messages become
+        dead letters at once. ``reason`` is stored in each message's delivery history.
         """
         if messages:
-            body = fields(lease_ids=[message.lease_id for message in messages], reason=reason)
+            body = fields(lease_ids=[message.lease_id for message in messages], outcome=outcome, reason=reason)
             await self._session.send(ending_request(self._path("nack"), body | duration_fields(delay=delay)))
 
     async def get(self) -> QueueState:
@@ -194,3 +206,10 @@ class AsyncQueue(AsyncResource):
     async def remove(self, *, reason: str | None = None) -> None:
         """Deletes the queue with all its messages."""
         await self._delete(reason=reason)
+
+    async def _enqueue(self, body: object, traceparent: str | None) -> Any:
+        request = keyed_request("POST", self._path("enqueue"), body)
+        # The service validates the value, but other characters could make the request impossible to send.
+        if traceparent and re.fullmatch("[0-9a-f-]{55}", traceparent):
+            request = request.with_headers({"traceparent": traceparent})
+        return await self._session.send(request)

@@ -84,13 +84,13 @@ class LeaseManager:
 
         def undo() -> None:
             messages = self._transport.send(request.with_wait(0), timeout=self._undo_timeout).json()["messages"]
-            self._return_messages(queue_path, [message["leaseId"] for message in messages])
+            self._return_messages(queue_path, [message["leaseId"] for message in messages], "released")
 
         self._in_background(undo)
 
-    def return_messages(self, queue_path: str, lease_ids: Sequence[str]) -> None:
-        """Makes messages available again immediately. No handler has failed on them, so no backoff applies."""
-        self._in_background(lambda: self._return_messages(queue_path, lease_ids))
+    def return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
+        """Makes messages available again without a backoff, in the background."""
+        self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
 
     def message_renewer(self, queue_path: str, lease_ms: int) -> Renewer:
         def extend(lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
@@ -156,9 +156,9 @@ class LeaseManager:
             if lease.lease_id in revoked:
                 lease.lost.set()
 
-    def _return_messages(self, queue_path: str, lease_ids: Sequence[str]) -> None:
+    def _return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
         if lease_ids:
-            request = ending_request(f"{queue_path}/nack", {"leaseIds": lease_ids, "delayMs": 0})
+            request = ending_request(f"{queue_path}/nack", {"leaseIds": lease_ids, "outcome": outcome, "delayMs": 0})
             self._transport.send(request, timeout=self._undo_timeout)
 
     def _renew(self, lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:

@@ -101,7 +101,11 @@ class Consumer:
     def _work(self) -> None:
         while (message := self._inbox.get()) is not None:
             try:
-                self._deliveries.settle(message, self._handle(message))
+                if self._deliveries.try_start(message):
+                    self._deliveries.settle(message, self._handle(message))
+                else:
+                    del self._handling[message]
+                    self._deliveries.abandon(message)
             except BaseException as error:
                 self._deliveries.abandon(message)
                 self._fail(error)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import threading
 import functools
 import logging
 import math
@@ -13,7 +14,7 @@ from .._clock import Duration, now, to_ms, to_seconds
 from .._http.messages import Request, ending_request, json_request, lease_request
 from .._json import duration_fields, fields, parse
 from .._leases.manager import MAX_MESSAGES_PER_REQUEST
-from .._leases.message import Message
+from .._leases.message import Message, RejectMessage, ReleaseMessage
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, ServiceError
 from .resource import Resource
@@ -23,7 +24,6 @@ _log = logging.getLogger("lockservice")
 
 _POLL_WAIT = 30.0
 """The seconds for which a consumer's request waits for messages. Common proxy timeouts are longer."""
-_MAX_REASON_LENGTH = 1000
 CANCELLATION_TIME = 3.0
 """The seconds for which a stopping consumer waits for a handler that it has cancelled."""
 _STOPPING_TIMEOUT = 10.0
@@ -33,7 +33,14 @@ _STOPPING_TIMEOUT = 10.0
 class Deliveries:
     """The requests of one consumer."""
 
-    def __init__(self, queue: Resource, lease: Duration, retry_delay: Duration | None = None) -> None:
+    def __init__(
+        self,
+        queue: Resource,
+        lease: Duration,
+        retry_delay: Duration | None = None,
+        stop: threading.Event | None = None,
+    ) -> None:
+        self._stop = stop
         self._queue = queue
         self._lease = to_seconds("lease", lease)
         self._retry_delay = None if retry_delay is None else to_seconds("retry_delay", retry_delay)
@@ -49,6 +56,12 @@ class Deliveries:
     def time_left(self, shutdown_timeout: float) -> float | None:
         """The seconds for which the handlers of a stopping consumer may still run, or None for no limit."""
         return None if math.isinf(shutdown_timeout) else max(0, self._stopped_at + shutdown_timeout - now())
+
+    def try_start(self, message: Message) -> bool:
+        """Returns whether the message's handler may run. If not, the caller must ``abandon`` the message."""
+        is_stopping = self._stopped_at < math.inf or (self._stop is not None and self._stop.is_set())
+        message._is_started = not is_stopping and message._state.is_held
+        return message._is_started
 
     def cancel(self, message: Message) -> None:
         """Tells a handler that has outlasted the shutdown timeout to stop. Its message will not be acknowledged."""
@@ -103,19 +116,14 @@ class Deliveries:
             self.abandon(message)
             return
         # A handler may react to ``message.lost`` by returning early. That event is set while a fifth of the lease still
-        # remains, so the service would accept an ack and delete the unfinished message.
-        if failure is None and message.lost.is_set():
+        # remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the
+        # loss for a fault of the message, and reject it.
+        if isinstance(failure, RejectMessage | None) and message.lost.is_set():
             detail = "The consumer lost the message's lease before its handler finished."
             failure = LeaseLost({"code": "lease-lost", "detail": detail})
         body: dict[str, object] = {"leaseIds": [message.lease_id]}
         if failure is not None:
-            if not ends_consumer(failure):
-                template = "The handler failed on message %s of %r, delivery %d."
-                _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
-            reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")
-            body["reason"] = reason.encode(errors="replace").decode()[:_MAX_REASON_LENGTH]
-            if self._retry_delay is not None:
-                body["delayMs"] = to_ms(self._retry_delay)
+            body |= self._report_failure(message, failure)
         started_at = now()
         request = ending_request(self._queue._path("ack" if failure is None else "nack"), body)
         request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
@@ -129,7 +137,20 @@ class Deliveries:
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""
         if self._stop_renewing(message):
-            self._lease_manager.return_messages(self._queue._path(), [message.lease_id])
+            outcome = "failed" if message._is_started else "released"
+            self._lease_manager.return_messages(self._queue._path(), [message.lease_id], outcome)
+
+    def _report_failure(self, message: Message, failure: BaseException) -> dict[str, object]:
+        """Logs a handler's exception, unless it is routine, and returns the fields of the nack."""
+        if isinstance(failure, ReleaseMessage):
+            return {"outcome": "released", "delayMs": to_ms(failure.delay)}
+        if not ends_consumer(failure):
+            template = "The handler failed on message %s of %r, delivery %d."
+            _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
+        reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")
+        if isinstance(failure, RejectMessage):
+            return {"outcome": "rejected", "reason": reason}
+        return {"reason": reason, **duration_fields(delay=self._retry_delay)}
 
     def _stop_renewing(self, message: Message) -> bool:
         self._renewer.remove(message._state)
@@ -145,7 +166,7 @@ class Deliveries:
         except LeaseLost:
             return [], now()
         except BaseException:
-            self._lease_manager.return_messages(self._queue._path(), lease_ids)
+            self._lease_manager.return_messages(self._queue._path(), lease_ids, "released")
             raise
         lost = response.json()["lost"]
         return [message for message in messages if message.lease_id not in lost], response.sent_at

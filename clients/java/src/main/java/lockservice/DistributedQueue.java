@@ -25,6 +25,16 @@ public final class DistributedQueue<T> extends Resource {
 
     final JavaType type;
 
+    private final @Nullable String traceparent;
+
+    /**
+     * The result of an enqueue.
+     *
+     * @param messageId for a duplicate, the id of the original message
+     * @param duplicate whether the message was dropped because of its deduplication key
+     */
+    public record EnqueueResult(String messageId, boolean duplicate) {}
+
     /**
      * The number of messages in each state.
      *
@@ -52,25 +62,32 @@ public final class DistributedQueue<T> extends Resource {
         Response send(Call call) throws InterruptedException;
     }
 
-    DistributedQueue(LockServiceClient client, String name, JavaType type) {
+    DistributedQueue(LockServiceClient client, String name, JavaType type, @Nullable String traceparent) {
         super(client, "queues", name);
         this.type = type;
+        this.traceparent = traceparent;
     }
 
-    /** Enqueues a message and returns its id, or throws {@link QueueFullException}. */
-    public String enqueue(T body) {
+    /** Returns a handle whose enqueues pass a W3C trace context to the consumer. Null or an invalid value is ignored. */
+    public DistributedQueue<T> withTraceparent(@Nullable String value) {
+        // The service validates the value, but other characters could make the request impossible to send.
+        return new DistributedQueue<>(client, name(), type, value != null && value.matches("[0-9a-f-]{55}") ? value : null);
+    }
+
+    /** Enqueues a message, or throws {@link QueueFullException}. */
+    public EnqueueResult enqueue(T body) {
         return enqueue(body, MessageOptions.DEFAULT);
     }
 
-    /** Like {@link #enqueue(Object)}, with options. For a duplicate, it returns the id of the original message. */
-    public String enqueue(T body, MessageOptions options) {
-        return requester.send(post("enqueue", toFields(body, options))).field("messageId").asText();
+    /** Like {@link #enqueue(Object)}, with options. */
+    public EnqueueResult enqueue(T body, MessageOptions options) {
+        return sendEnqueue(toFields(body, options)).as(EnqueueResult.class);
     }
 
     /** Enqueues up to 100 messages, all or none, and returns their ids. */
     public List<String> enqueueAll(List<? extends T> bodies) {
         List<JsonNode> messages = bodies.stream().map(body -> toFields(body, MessageOptions.DEFAULT).json()).toList();
-        return requester.send(post("enqueue", Fields.of("messages", messages))).list("messageIds", String.class);
+        return sendEnqueue(Fields.of("messages", messages)).list("messageIds", String.class);
     }
 
     /** Prepares a worker that calls the handler for each message. Call {@link WorkerBuilder#start} on the result. */
@@ -201,6 +218,10 @@ public final class DistributedQueue<T> extends Resource {
         }
     }
 
+    private Response sendEnqueue(Fields fields) {
+        return requester.send(post("enqueue", fields).header("traceparent", traceparent));
+    }
+
     private List<Message<T>> restartLeases(Response dequeued, List<Message<T>> messages, long ttl) throws InterruptedException {
         try {
             Response extended = requester.await(extendCall(leasesOf(messages)).retryingAtMost(ttl));
@@ -219,7 +240,7 @@ public final class DistributedQueue<T> extends Resource {
     private void giveBack(List<Message<T>> messages) {
         try {
             if (!messages.isEmpty()) {
-                settle("nack", Message.nackFields(Duration.ZERO, null), leasesOf(messages), Requester.CLEANUP_TIMEOUT);
+                settle("nack", Message.RELEASED, leasesOf(messages), Requester.CLEANUP_TIMEOUT);
             }
         } catch (LockServiceException e) {
             Threads.LOG.log(Level.DEBUG, "Messages of " + this + " are redelivered only when their leases expire.", e);

@@ -66,12 +66,12 @@ public final class LockServiceClient implements AutoCloseable {
 
     /** Returns a handle for the named queue, whose bodies Jackson converts from and to the given type. */
     public <T> DistributedQueue<T> queue(String name, Class<T> bodyType) {
-        return new DistributedQueue<>(this, name, Json.WIRE.constructType(bodyType));
+        return new DistributedQueue<>(this, name, Json.WIRE.constructType(bodyType), null);
     }
 
     /** Like {@link #queue(String, Class)}, for a generic type such as {@code List<String>}. */
     public <T> DistributedQueue<T> queue(String name, TypeReference<T> bodyType) {
-        return new DistributedQueue<>(this, name, Json.WIRE.constructType(bodyType));
+        return new DistributedQueue<>(this, name, Json.WIRE.constructType(bodyType), null);
     }
 
     /** Returns a handle for the named semaphore. */

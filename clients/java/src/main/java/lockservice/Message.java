@@ -13,16 +13,26 @@ import org.jetbrains.annotations.Nullable;
  * @param <T> the type of the body
  */
 public final class Message<T> {
-    /** The service stores at most this many characters of a reason. */
-    private static final int MAX_REASON_LENGTH = 1000;
+    static final Fields RELEASED = Fields.of("outcome", "released");
 
     final LeaseState lease;
+
+    /** Whether a worker has begun to process the message. */
+    volatile boolean isStarted;
 
     private final DistributedQueue<T> queue;
     private final Delivery delivery;
     private volatile @Nullable T body;
 
-    record Delivery(String messageId, String leaseId, JsonNode body, int priority, int deliveryCount, Instant enqueuedAt) {}
+    record Delivery(
+            String messageId,
+            String leaseId,
+            JsonNode body,
+            int priority,
+            int deliveryCount,
+            Instant enqueuedAt,
+            @Nullable String groupId,
+            @Nullable String traceparent) {}
 
     Message(DistributedQueue<T> queue, Delivery delivery, long leasedAt, long ttl) {
         this.queue = queue;
@@ -54,7 +64,7 @@ public final class Message<T> {
         return delivery.priority();
     }
 
-    /** Returns the number of this delivery, starting at 1. */
+    /** Returns the number of this delivery, starting at 1. Released deliveries do not count. */
     public int deliveryCount() {
         return delivery.deliveryCount();
     }
@@ -62,6 +72,16 @@ public final class Message<T> {
     /** Returns when the message was enqueued, by the service's clock. */
     public Instant enqueuedAt() {
         return delivery.enqueuedAt();
+    }
+
+    /** Returns the message's group, or null if it has none. */
+    public @Nullable String groupId() {
+        return delivery.groupId();
+    }
+
+    /** Returns the W3C trace context of the enqueue, or null if the producer sent none. */
+    public @Nullable String traceparent() {
+        return delivery.traceparent();
     }
 
     /** Returns the secret with which a transaction can acknowledge this delivery. Do not log it. */
@@ -111,6 +131,24 @@ public final class Message<T> {
         settle("nack", nackFields(Objects.requireNonNull(delay, "delay"), reason));
     }
 
+    /**
+     * Returns the message to the queue without counting the delivery. It is redelivered after the delay, from 0 to 7 days.
+     *
+     * @throws LeaseLostException if the lease has ended
+     */
+    public void release(Duration delay) {
+        settle("nack", RELEASED.with("delayMs", Objects.requireNonNull(delay, "delay")));
+    }
+
+    /**
+     * Makes the message a dead letter at once. The reason is kept in the message's history.
+     *
+     * @throws LeaseLostException if the lease has ended, so that the message may be delivered again
+     */
+    public void reject(@Nullable String reason) {
+        settle("nack", Fields.of("outcome", "rejected").with("reason", reason));
+    }
+
     /** Describes the message without its body and its lease id. */
     @Override
     public String toString() {
@@ -118,13 +156,7 @@ public final class Message<T> {
     }
 
     static Fields nackFields(@Nullable Duration delay, @Nullable String reason) {
-        Fields fields = Fields.of("delayMs", delay);
-        if (reason == null || reason.isBlank()) {
-            return fields;
-        }
-        // The service accepts one line of printable text. The cut comes first, because it can split a surrogate pair.
-        String start = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
-        return fields.with("reason", start.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]+", " "));
+        return Fields.of("delayMs", delay).with("reason", reason);
     }
 
     private void settle(String operation, Fields fields) {

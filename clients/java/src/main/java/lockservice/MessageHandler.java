@@ -10,6 +10,8 @@ public interface MessageHandler<T> {
     /**
      * Processes one message. Returning acknowledges it, and throwing returns it to the queue. The thread is interrupted if the message's
      * lease is lost or the worker's shutdown timeout elapses; the message is then redelivered even if this method returns normally.
+     * Returning with the interrupt status set is a failure too. For another outcome, call {@link Message#release} or
+     * {@link Message#reject}, and return.
      */
     void handle(Message<T> message) throws Exception;
 }

@@ -100,9 +100,10 @@ final class QueueWorker<T> extends BackgroundTask {
         try {
             Interrupter interrupter = new Interrupter(message.lease);
             try (interrupter) {
-                message.check();
-                message.body();
-                handler.handle(message);
+                message.isStarted = !isStopping() && message.lease.isHeld();
+                if (message.isStarted) {
+                    handle(message);
+                }
             }
         } catch (Throwable e) {
             failure = e;
@@ -111,6 +112,15 @@ final class QueueWorker<T> extends BackgroundTask {
             settle(message, failure);
         } finally {
             slots.release();
+        }
+    }
+
+    private void handle(Message<T> message) throws Exception {
+        message.body();
+        handler.handle(message);
+        // By convention, interrupted code restores the status and returns early. The application's own timeout may have interrupted it.
+        if (Thread.interrupted()) {
+            throw new InterruptedException("The handler returned with its interrupt status set.");
         }
     }
 
@@ -142,7 +152,9 @@ final class QueueWorker<T> extends BackgroundTask {
         List<LeaseState> leases = List.of(message.lease);
         long retryLimit = isStopping() ? Requester.CLEANUP_TIMEOUT : Clock.FOREVER;
         LeaseState.Status status = message.lease.status();
-        if (status == LeaseState.Status.CLOSED) {
+        if (!message.isStarted) {
+            queue.settle("nack", Message.RELEASED, leases, retryLimit);
+        } else if (status == LeaseState.Status.CLOSED) {
             queue.settle("nack", Message.nackFields(Duration.ZERO, "The worker stopped before its handler finished."), leases, retryLimit);
         } else if (status == LeaseState.Status.LOST || failure != null) {
             Throwable cause = status == LeaseState.Status.LOST ? message.lease.toException(failure) : failure;

@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,10 +118,17 @@ public final class Driver {
                 Config.Value value = client.config(step.get("key").asText()).get();
                 return Map.of("value", value.as(JsonNode.class), "etag", value.etag());
             }
-            case "enqueue" -> client.queue(name, JsonNode.class).enqueue(step.get("body"));
+            case "enqueue" -> {
+                MessageOptions options = MessageOptions.DEFAULT
+                        .withGroupId(step.path("groupId").textValue())
+                        .withDeduplicationKey(step.path("deduplicationKey").textValue());
+                return client.queue(name, JsonNode.class)
+                        .withTraceparent(step.path("traceparent").textValue())
+                        .enqueue(step.get("body"), options);
+            }
             case "ack" -> client.queue(name, JsonNode.class).dequeue(1, Duration.ZERO).get(0).ack();
             case "work" -> {
-                return Map.of("bodies", work(name, step));
+                return work(name, step);
             }
             case "take" -> {
                 RateLimit limit = client.rateLimit(name, step.get("limit").asLong(), millis(step, "windowMs"));
@@ -177,19 +185,27 @@ public final class Driver {
         }
     }
 
-    private List<JsonNode> work(String name, JsonNode step) throws InterruptedException {
+    private Object work(String name, JsonNode step) throws InterruptedException {
         List<JsonNode> bodies = new CopyOnWriteArrayList<>();
+        Map<String, Object> result = Collections.synchronizedMap(new HashMap<>(Map.of("bodies", bodies)));
         AtomicInteger calls = new AtomicInteger();
         CompletableFuture<BackgroundTask> worker = new CompletableFuture<>();
         WorkerBuilder<JsonNode> builder = client.queue(name, JsonNode.class).worker(message -> {
             bodies.add(message.body());
+            result.put("deliveryCount", message.deliveryCount());
+            result.put("groupId", message.groupId());
+            result.put("traceparent", message.traceparent());
             int call = calls.incrementAndGet();
             if (call == step.get("count").asInt()) {
                 worker.get().stop();
             }
             Thread.sleep(step.path("busyMs").asLong());
             if (call <= step.path("fail").asInt()) {
-                throw new IOException("A scripted failure.");
+                switch (step.path("outcome").asText()) {
+                    case "released" -> message.release(millis(step, "delayMs"));
+                    case "rejected" -> message.reject(step.path("reason").asText());
+                    default -> throw new IOException(step.path("reason").asText());
+                }
             }
         });
         if (step.has("leaseMs")) {
@@ -199,8 +215,12 @@ public final class Driver {
             builder.retryDelay(millis(step, "retryDelayMs"));
         }
         worker.complete(builder.concurrency(step.path("concurrency").asInt(1)).start());
+        if (step.has("stopAfter")) {
+            client.counter(step.get("stopAfter").asText()).increment();
+            worker.join().stop();
+        }
         worker.join().join();
-        return bodies;
+        return result;
     }
 
     private static Duration millis(JsonNode step, String field) {

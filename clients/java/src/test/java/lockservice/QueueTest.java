@@ -64,7 +64,7 @@ class QueueTest extends TestService {
         List<String> handled = new CopyOnWriteArrayList<>();
         queue.set(QueueSettings.DEFAULT.withMaxDeliveries(1));
         raw.enqueue(Json.WIRE.valueToTree(Map.of("recipient", "x")));
-        String valid = queue.enqueue(new Mail("ann"));
+        String valid = queue.enqueue(new Mail("ann")).messageId();
 
         queue.worker(message -> handled.add(message.id())).start();
 
@@ -93,6 +93,17 @@ class QueueTest extends TestService {
 
         // Each further failure doubles the delay, so a slow machine cannot miss this state.
         eventually(() -> queue.get().delayed() == 1);
+    }
+
+    @Test
+    void handlerThatReturnsWithItsInterruptStatusSetDoesNotAcknowledge() throws Exception {
+        queue.set(QueueSettings.DEFAULT.withMaxDeliveries(1));
+        queue.enqueue(new Mail("ann"));
+
+        queue.worker(message -> Thread.currentThread().interrupt()).lease(LONG).start();
+
+        eventually(() -> isEmpty() || queue.get().deadLettered() == 1);
+        assertFalse(isEmpty());
     }
 
     @Test
@@ -198,7 +209,7 @@ class QueueTest extends TestService {
     void messagesCanBeSettledAndManagedByHand() throws Exception {
         queue.set(QueueSettings.DEFAULT.withMaxDeliveries(1).withMaxLength(1).withDeduplicationUntilAcked().withStopOnDeadLetter());
         MessageOptions options = MessageOptions.DEFAULT.withPriority(3).withDeduplicationKey("a").withGroupId("g").withTtl(LONG);
-        String id = queue.enqueue(new Mail("ann"), options);
+        String id = queue.enqueue(new Mail("ann"), options).messageId();
         assertThrows(QueueFullException.class, () -> queue.enqueue(new Mail("bob")));
 
         Message<Mail> first = queue.dequeueAsync(1, LONG, LONG).get().get(0);
@@ -213,7 +224,7 @@ class QueueTest extends TestService {
         assertEquals(List.of(), queue.dequeue(1, Duration.ZERO));
         queue.resume(null);
         queue.dequeue(1, LONG).get(0).ack();
-        queue.removeMessage(queue.enqueue(new Mail("bob")), null);
+        queue.removeMessage(queue.enqueue(new Mail("bob")).messageId(), null);
         assertEquals(0, queue.purge(DistributedQueue.MessageState.READY, null));
         queue.remove(null);
         assertEquals(List.of(), client.queues(name));

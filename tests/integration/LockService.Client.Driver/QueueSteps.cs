@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using LockService.Contracts;
+
+namespace LockService.Client.Driver;
+
+/// <summary>The steps <c>enqueue</c> and <c>work</c>.</summary>
+internal static class QueueSteps
+{
+    internal static async Task<JsonObject> EnqueueAsync(LockServiceClient client, string queue, JsonText body, JsonObject step)
+    {
+        using var producer = new Activity("producer");
+        if (ActivityContext.TryParse((string?)step["traceparent"], null, out ActivityContext parent))
+        {
+            producer.SetParentId(parent.TraceId, parent.SpanId, parent.TraceFlags).Start();
+        }
+
+        var options = new EnqueueOptions { GroupId = (string?)step["groupId"], DeduplicationKey = (string?)step["deduplicationKey"] };
+        return new() { ["duplicate"] = (await client.Queues.EnqueueAsync(queue, body, options)).IsDuplicate };
+    }
+
+    internal static async Task<JsonObject> WorkAsync(LockServiceClient client, string queue, JsonObject step)
+    {
+        JsonArray bodies = [];
+        JsonObject result = new() { ["bodies"] = bodies };
+        using var stop = new CancellationTokenSource();
+        var options = new ConsumerOptions
+        {
+            Concurrency = (int?)step["concurrency"] ?? 1,
+            Lease = Time("leaseMs") ?? TimeSpan.FromSeconds(30),
+            RetryDelay = Time("retryDelayMs"),
+        };
+        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, options, stop.Token);
+        if ((string?)step["stopAfter"] is { } counter)
+        {
+            await client.Counters.IncrementAsync(counter);
+            await stop.CancelAsync();
+        }
+
+        await consuming;
+        return result;
+
+        TimeSpan? Time(string field) => step[field] is { } value ? TimeSpan.FromMilliseconds((double)value) : null;
+
+        async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken cancellationToken)
+        {
+            int call;
+            lock (bodies)
+            {
+                bodies.Add(JsonNode.Parse(message.Body.Utf8.Span));
+                call = bodies.Count;
+                result["deliveryCount"] = message.DeliveryCount;
+                result["groupId"] = message.GroupId;
+                result["traceparent"] = message.TraceParent;
+            }
+
+            if (call == (int)step["count"]!)
+            {
+                await stop.CancelAsync();
+            }
+
+            await Task.Delay(Time("busyMs") ?? TimeSpan.Zero, TimeProvider.System, cancellationToken);
+            if (call <= ((int?)step["fail"] ?? 0))
+            {
+                string reason = (string?)step["reason"] ?? "";
+                throw (string?)step["outcome"] switch
+                {
+                    "released" => new ReleaseMessageException(Time("delayMs")!.Value),
+                    "rejected" => new RejectMessageException(reason),
+                    _ => new InvalidOperationException(reason),
+                };
+            }
+        }
+    }
+}
