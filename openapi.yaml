@@ -60,7 +60,7 @@ paths:
         '403':
           $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
         '409':
-          $ref: '#/components/responses/lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind'
+          $ref: '#/components/responses/lock-held-or-idempotency-in-progress-or-wrong-kind'
         '410':
           $ref: '#/components/responses/lease-lost'
         '413':
@@ -140,7 +140,7 @@ paths:
       tags:
         - Locks
       summary: Release a lock
-      description: 'Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.'
+      description: 'Ends the lease, and the next waiter gets the lock immediately. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.'
       operationId: releaseLock
       parameters:
         - $ref: '#/components/parameters/name-in-locks'
@@ -149,7 +149,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: '#/components/schemas/ReleaseLockRequest'
+              $ref: '#/components/schemas/ReleaseRequest'
             example:
               leaseId: YOUR_LEASE_ID
         required: true
@@ -407,7 +407,7 @@ paths:
       tags:
         - Locks
       summary: List locks
-      description: 'Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.'
+      description: 'Lists the locks that are held, and those in their lock delay (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.'
       operationId: listLocks
       parameters:
         - $ref: '#/components/parameters/prefix'
@@ -546,7 +546,7 @@ paths:
       tags:
         - Locks
       summary: Force-release a lock
-      description: 'Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.'
+      description: 'Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.'
       operationId: forceReleaseLock
       parameters:
         - $ref: '#/components/parameters/name-in-locks'
@@ -4371,14 +4371,6 @@ components:
             - integer
           description: 'How long the lock stays unavailable after this lease expires or is force-released, in milliseconds. The delay lets the old holder''s in-flight requests finish, which protects resources that cannot check fencing tokens. It does not apply after a normal release. Default: 0.'
           format: int64
-        minHoldMs:
-          maximum: 2678400000
-          minimum: 0
-          type:
-            - 'null'
-            - integer
-          description: 'The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once. Default: 0.'
-          format: int64
         mode:
           oneOf:
             - type: 'null'
@@ -4401,32 +4393,6 @@ components:
           description: String key-value pairs that are visible to every client that can read the lock. At most 4 KiB as JSON.
       additionalProperties: false
       description: A request to acquire a lock. All fields are optional.
-    AlreadyRanProblem:
-      allOf:
-        - $ref: '#/components/schemas/Problem'
-        - required:
-            - availableInMs
-            - code
-            - fencingToken
-            - owner
-          type: object
-          properties:
-            owner:
-              minLength: 1
-              type: string
-              description: The `owner` of the client that ran the job.
-            fencingToken:
-              type: integer
-              description: The fencing token of that run.
-              format: int64
-            availableInMs:
-              type: integer
-              description: 'The approximate rest of that run''s minimum hold, in milliseconds. 0 if the job took longer than the hold.'
-              format: int64
-            code:
-              const: already-ran
-              type: string
-      description: 'Another client has run the job: it held the lock with a `minHoldMs`, and released it without `reopen`. Skip the job.'
     AssignedPartition:
       required:
         - fencingToken
@@ -5746,7 +5712,7 @@ components:
           description: The lock's name.
         held:
           type: boolean
-          description: False if the lock has no holder but is in its lock delay or minimum hold.
+          description: False if the lock has no holder but is in its lock delay.
         mode:
           oneOf:
             - type: 'null'
@@ -5764,11 +5730,8 @@ components:
           format: int32
         lockDelayRemainingMs:
           type: integer
-          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.'
+          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.'
           format: int64
-        lastOwner:
-          type: string
-          description: 'The owner that released the lock, if the lock is unavailable because that owner''s `minHoldMs` has not elapsed. Otherwise omitted.'
       description: 'A lock in a list. It has the same fields as a single lock, except that waiters are only counted.'
     LoadRequest:
       type: object
@@ -5859,7 +5822,7 @@ components:
             description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
-      description: 'A page of locks that are held, or in their lock delay or minimum hold.'
+      description: 'A page of locks that are held, or in their lock delay.'
     LockMode:
       enum:
         - exclusive
@@ -5906,11 +5869,8 @@ components:
           format: int32
         lockDelayRemainingMs:
           type: integer
-          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.'
+          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.'
           format: int64
-        lastOwner:
-          type: string
-          description: 'The owner that released the lock, if the lock is unavailable because that owner''s `minHoldMs` has not elapsed. Otherwise omitted.'
       description: The holders and waiters of a lock. A lock that was never used is reported as free.
     MemberLeaseReply:
       required:
@@ -6970,24 +6930,6 @@ components:
           description: The lease ids. All kinds of lease are accepted except leases on queue messages.
       additionalProperties: false
       description: A request to release several leases.
-    ReleaseLockRequest:
-      required:
-        - leaseId
-      type: object
-      properties:
-        leaseId:
-          maxLength: 512
-          minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
-          type: string
-          description: The lease id returned by acquire.
-        reopen:
-          type:
-            - 'null'
-            - boolean
-          description: 'For a lease with a `minHoldMs`. If false, the job counts as done: the lock stays unavailable until that time has elapsed, and waiters that also have a `minHoldMs` fail with `already-ran`. If true, the lock becomes available immediately. Use it when the job failed and another client should run it. Default: false.'
-      additionalProperties: false
-      description: A request to release a lock.
     ReleaseRequest:
       required:
         - leaseId
@@ -7834,8 +7776,8 @@ components:
           description: '`leader`, `follower`, `observer` or `standalone` if the server serves requests; `no-quorum` if it runs but is not part of a quorum; `unreachable` if it does not respond; `unknown` before the first check, or if its response was not understood.'
       description: 'One ZooKeeper server, as the instance found it at its last check. The instance checks every server about every 5 s.'
   responses:
-    lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind:
-      description: "- `lock-held`: The lock is held.\n- `already-ran`: The job has already run.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
+    lock-held-or-idempotency-in-progress-or-wrong-kind:
+      description: "- `lock-held`: The lock is held.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -7847,9 +7789,6 @@ components:
             oneOf:
               - $ref: '#/components/schemas/LockHeldProblem'
               - allOf:
-                  - $ref: '#/components/schemas/AlreadyRanProblem'
-                description: The job has already run.
-              - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
                 description: A request with this idempotency key is in progress.
               - allOf:
@@ -7858,8 +7797,6 @@ components:
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
-            already-ran:
-              $ref: '#/components/examples/already-ran'
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
@@ -8726,18 +8663,6 @@ components:
             metadata:
               job: '42'
         queueLength: 0
-    already-ran:
-      summary: The job has already run
-      value:
-        type: /problems/already-ran
-        title: The job has already run
-        status: 409
-        detail: '''billing-7'' has already run the job of the lock ''report''. Skip the job.'
-        code: already-ran
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        owner: billing-7
-        fencingToken: 4294967338
-        availableInMs: 17000
     idempotency-in-progress:
       summary: A request with this idempotency key is in progress
       value:

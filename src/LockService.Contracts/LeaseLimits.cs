@@ -19,7 +19,4 @@ public static class LeaseLimits
 
     /// <summary>The maximum lock delay, ten minutes. During the delay the lock cannot be acquired unless it is force-released.</summary>
     public const long MaxLockDelayMs = 600_000;
-
-    /// <summary>The maximum value of a minimum hold time: 31 days, enough for a monthly job.</summary>
-    public const long MaxMinHoldMs = 2_678_400_000;
 }

@@ -107,12 +107,12 @@ public sealed class UnknownFieldTests
     [Fact]
     public void Two_reads_of_a_record_with_unknown_fields_are_equal()
     {
-        CompletedRun first = Read(LeaseRecordJson.Default.CompletedRun);
-        CompletedRun second = Read(LeaseRecordJson.Default.CompletedRun);
+        PermitLimit first = Read(LeaseRecordJson.Default.PermitLimit);
+        PermitLimit second = Read(LeaseRecordJson.Default.PermitLimit);
 
         Assert.NotNull(first.UnknownFields);
         Assert.Equal(first, second);
-        Assert.NotEqual(first, second with { Owner = "another" });
+        Assert.NotEqual(first, second with { Account = "another" });
     }
 
     [Fact]

@@ -55,7 +55,7 @@ export interface paths {
         put?: never;
         /**
          * Release a lock
-         * @description Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.
+         * @description Ends the lease, and the next waiter gets the lock immediately. Fails with `lease-lost` if the lease has already ended, also for the retry of a release that was applied.
          */
         post: operations["releaseLock"];
         delete?: never;
@@ -153,7 +153,7 @@ export interface paths {
         };
         /**
          * List locks
-         * @description Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.
+         * @description Lists the locks that are held, and those in their lock delay (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.
          */
         get: operations["listLocks"];
         put?: never;
@@ -200,7 +200,7 @@ export interface paths {
         post?: never;
         /**
          * Force-release a lock
-         * @description Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
+         * @description Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
          */
         delete: operations["forceReleaseLock"];
         options?: never;
@@ -1468,11 +1468,6 @@ export interface components {
              * @description How long the lock stays unavailable after this lease expires or is force-released, in milliseconds. The delay lets the old holder's in-flight requests finish, which protects resources that cannot check fencing tokens. It does not apply after a normal release. Default: 0.
              */
             lockDelayMs?: null | number;
-            /**
-             * Format: int64
-             * @description The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once. Default: 0.
-             */
-            minHoldMs?: null | number;
             /** @description `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive. */
             mode?: null | components["schemas"]["LockMode"];
             /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
@@ -1481,23 +1476,6 @@ export interface components {
             metadata?: null | {
                 [key: string]: string;
             };
-        };
-        /** @description Another client has run the job: it held the lock with a `minHoldMs`, and released it without `reopen`. Skip the job. */
-        AlreadyRanProblem: components["schemas"]["Problem"] & {
-            /** @description The `owner` of the client that ran the job. */
-            owner: string;
-            /**
-             * Format: int64
-             * @description The fencing token of that run.
-             */
-            fencingToken: number;
-            /**
-             * Format: int64
-             * @description The approximate rest of that run's minimum hold, in milliseconds. 0 if the job took longer than the hold.
-             */
-            availableInMs: number;
-            /** @constant */
-            code: "already-ran";
         };
         /** @description A partition that a member owns. */
         AssignedPartition: {
@@ -2258,7 +2236,7 @@ export interface components {
         ListedLockReply: {
             /** @description The lock's name. */
             name: string;
-            /** @description False if the lock has no holder but is in its lock delay or minimum hold. */
+            /** @description False if the lock has no holder but is in its lock delay. */
             held: boolean;
             /** @description The mode in which the lock is held, or null if it has no holder. */
             mode: null | components["schemas"]["LockMode"];
@@ -2271,11 +2249,9 @@ export interface components {
             queueLength: number;
             /**
              * Format: int64
-             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.
+             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.
              */
             lockDelayRemainingMs?: number;
-            /** @description The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted. */
-            lastOwner?: string;
         };
         /** @description A request for a value that one client computes while the others wait (single flight). All fields are optional. */
         LoadRequest: {
@@ -2308,7 +2284,7 @@ export interface components {
             /** @constant */
             code: "lock-held";
         };
-        /** @description A page of locks that are held, or in their lock delay or minimum hold. */
+        /** @description A page of locks that are held, or in their lock delay. */
         LockListReply: {
             /** @description The locks, sorted by name. */
             items: components["schemas"]["ListedLockReply"][];
@@ -2343,11 +2319,9 @@ export interface components {
             queueLength: number;
             /**
              * Format: int64
-             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.
+             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.
              */
             lockDelayRemainingMs?: number;
-            /** @description The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted. */
-            lastOwner?: string;
         };
         /** @description The lease of a group member. */
         MemberLeaseReply: {
@@ -2997,13 +2971,6 @@ export interface components {
             /** @description The lease ids. All kinds of lease are accepted except leases on queue messages. */
             leaseIds: string[];
         };
-        /** @description A request to release a lock. */
-        ReleaseLockRequest: {
-            /** @description The lease id returned by acquire. */
-            leaseId: string;
-            /** @description For a lease with a `minHoldMs`. If false, the job counts as done: the lock stays unavailable until that time has elapsed, and waiters that also have a `minHoldMs` fail with `already-ran`. If true, the lock becomes available immediately. Use it when the job failed and another client should run it. Default: false. */
-            reopen?: null | boolean;
-        };
         /** @description A request to release a lease. */
         ReleaseRequest: {
             /** @description The lease id that was returned when the lease was granted. */
@@ -3445,18 +3412,17 @@ export interface components {
     responses: {
         /**
          * @description - `lock-held`: The lock is held.
-         *     - `already-ran`: The job has already run.
          *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
          *     - `wrong-kind`: The stored data has an unknown format.
          */
-        "lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind": {
+        "lock-held-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
-                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["AlreadyRanProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
         /**
@@ -4057,7 +4023,7 @@ export interface operations {
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["lock-held-or-already-ran-or-idempotency-in-progress-or-wrong-kind"];
+            409: components["responses"]["lock-held-or-idempotency-in-progress-or-wrong-kind"];
             410: components["responses"]["lease-lost"];
             413: components["responses"]["too-large"];
             415: components["responses"]["unsupported-media-type"];
@@ -4154,7 +4120,7 @@ export interface operations {
                  *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
-                "application/json": components["schemas"]["ReleaseLockRequest"];
+                "application/json": components["schemas"]["ReleaseRequest"];
             };
         };
         responses: {

@@ -59,9 +59,9 @@ internal static class LockEndpoints
 
     /// <summary>List locks</summary>
     /// <remarks>
-    /// Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose
-    /// names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during
-    /// the request may be missing.
+    /// Lists the locks that are held, and those in their lock delay (`held` is false). Returns up to `limit` locks whose names start with
+    /// `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may
+    /// be missing.
     /// </remarks>
     private static async Task<Ok<LockListReply>> ListAsync(PageQuery query, LockRecipe locks, CancellationToken cancellationToken)
     {
@@ -92,7 +92,7 @@ internal static class LockEndpoints
     /// client that stalled and lost its lease. An `Idempotency-Key` must be random for each call: clients that send the same key and body
     /// get the same lease. For a long wait, use a client timeout of about 10 s and retry with the key, which keeps your queue position.
     /// </remarks>
-    private static async Task<Results<Ok<LeaseReply>, LockHeld, AlreadyRan, LeaseLost>> AcquireAsync(
+    private static async Task<Results<Ok<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
         Command<AcquireRequest> command,
         LockRecipe locks,
         HttpContext context,
@@ -104,7 +104,6 @@ internal static class LockEndpoints
         {
             AcquireResult.Granted(var grant) => TypedResults.Ok(grant.ToReply()),
             AcquireResult.Held held => new LockHeld(held),
-            AcquireResult.AlreadyRan run => new AlreadyRan(command.Name, run),
             AcquireResult.Ended => new LeaseLost(),
             AcquireResult.OtherMode(var mode) => throw new ProblemException(OtherMode(mode)),
             _ => throw new InvalidOperationException($"Unknown result {result}."),
@@ -129,11 +128,11 @@ internal static class LockEndpoints
 
     /// <summary>Release a lock</summary>
     /// <remarks>
-    /// Ends the lease, and the next waiter gets the lock immediately. For a lease with a `minHoldMs`, see `reopen`. Fails with `lease-lost`
-    /// if the lease has already ended, also for the retry of a release that was applied.
+    /// Ends the lease, and the next waiter gets the lock immediately. Fails with `lease-lost` if the lease has already ended, also for the
+    /// retry of a release that was applied.
     /// </remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>
-        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Body.Reopen) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, LockRecipe locks) =>
+        await locks.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Verify a lock's holder</summary>
     /// <remarks>
@@ -165,9 +164,9 @@ internal static class LockEndpoints
 
     /// <summary>Force-release a lock</summary>
     /// <remarks>
-    /// Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get
-    /// `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's
-    /// `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
+    /// Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next
+    /// request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one.
+    /// Returns 204 even if the lock was free. The caller and the reason are logged.
     /// </remarks>
     private static async Task<NoContent> ForceReleaseAsync(
         NameInPath path,
@@ -214,7 +213,6 @@ internal static class LockEndpoints
             LeaseId = command.Body.LeaseId,
             Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
             LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
-            MinHold = TimeSpan.FromMilliseconds(command.Body.MinHoldMs),
             Owner = command.Body.Owner ?? CallerAddress.Of(context),
             Principal = context.Principal,
             Metadata = command.Body.Metadata,

@@ -1,5 +1,4 @@
 using System.Reflection;
-using LockService.Api.Http;
 using LockService.Api.Problems;
 using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
@@ -21,17 +20,6 @@ internal static class LockProblems
         Record = typeof(LockHeldProblem),
         ExampleFields = $$"""{ "holders": [{{LockExamples.Holder}}], "queueLength": 0 }""",
     };
-
-    internal static readonly ProblemKind AlreadyRan = new(
-        LockErrorCodes.AlreadyRan,
-        409,
-        "The job has already run",
-        "'billing-7' has already run the job of the lock 'report'. Skip the job."
-    )
-    {
-        Record = typeof(AlreadyRanProblem),
-        ExampleFields = """{ "owner": "billing-7", "fencingToken": 4294967338, "availableInMs": 17000 }""",
-    };
 }
 
 /// <summary>409: the lock is unavailable. The response lists its holders and counts its waiters.</summary>
@@ -43,40 +31,17 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
 
-    private static string Closed(LockState state) =>
-        state.LastOwner is { } owner
-            ? $"The lock '{state.Name}' was released by '{owner}', but is unavailable until its minimum hold time has elapsed."
-            : $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was revoked. Nobody can acquire the "
-                + "lock until the delay has elapsed.";
-
     private static LockHeldProblem FieldsOf(LockState state) =>
         new() { Holders = [.. state.Holders.Select(holder => holder.ToReply())], QueueLength = state.QueueLength };
 
     private static string DetailOf(LockState state) =>
         state.Holders switch
         {
-            [] when state.Closed is not null => Closed(state),
+            [] when state.Closed is not null => $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was "
+                + "revoked. Nobody can acquire the lock until the delay has elapsed.",
             [] => $"The lock '{state.Name}' has no holder at the moment, but another waiter is next in line. Retry, or set waitMs to "
                 + "wait for your turn.",
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
             [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.HolderCount - 1} more.",
         };
-}
-
-/// <summary>409: the request has a minimum hold time, and another client has completed the job.</summary>
-internal sealed class AlreadyRan(string name, AcquireResult.AlreadyRan run)
-    : ProblemResult(
-        LockProblems.AlreadyRan,
-        $"'{run.Owner}' has already run the job of the lock '{name}'. Skip the job.",
-        new AlreadyRanProblem
-        {
-            Owner = run.Owner,
-            FencingToken = run.FencingToken,
-            AvailableInMs = run.AvailableIn.ToMilliseconds(),
-        }
-    ),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(LockProblems.AlreadyRan));
 }

@@ -36,8 +36,7 @@ internal static class LockTranslation
             [.. state.Holders.Select(ToReply)],
             [.. state.Waiters.Select(ToReply)],
             state.QueueLength,
-            state.Closed?.ToMilliseconds(),
-            state.LastOwner
+            state.Closed?.ToMilliseconds()
         );
 
     internal static LockListReply ToReply(this Page<LockState> page) =>
@@ -49,8 +48,7 @@ internal static class LockTranslation
                     state.Holders is [var first, ..] ? first.Mode.ToReply() : null,
                     [.. state.Holders.Select(ToReply)],
                     state.QueueLength,
-                    state.Closed?.ToMilliseconds(),
-                    state.LastOwner
+                    state.Closed?.ToMilliseconds()
                 )),
             ],
             page.Next,

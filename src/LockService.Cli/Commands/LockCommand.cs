@@ -104,7 +104,7 @@ internal static class LockCommand
         return new CliCommand("release", Description, "lockctl lock release report \"$lease\"") { s_name, s_leaseId }.Writes(
             async context =>
             {
-                Call call = Call.EndLease(PathOf(context, "release"), new ReleaseLockRequest { LeaseId = context.Get(s_leaseId) });
+                Call call = Call.EndLease(PathOf(context, "release"), new ReleaseRequest { LeaseId = context.Get(s_leaseId) });
                 (await context.Client.Calls.SendAsync(call, default)).ThrowIfFailed();
             }
         );

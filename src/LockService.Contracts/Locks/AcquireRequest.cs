@@ -48,15 +48,6 @@ public sealed record AcquireRequest : IOwnedRequest, IWaitingRequest
     public long LockDelayMs { get; set; }
 
     /// <summary>
-    /// The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to
-    /// run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails
-    /// with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an
-    /// expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once.
-    /// </summary>
-    [Range(0, LeaseLimits.MaxMinHoldMs), DefaultValue(0)]
-    public long MinHoldMs { get; set; }
-
-    /// <summary>
     /// `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock).
     /// </summary>
     [DefaultValue("exclusive")]

@@ -7,12 +7,6 @@ public static class LockErrorCodes
 {
     /// <summary>409. The lock is unavailable, and `waitMs` was 0 or has elapsed. The body is a <see cref="LockHeldProblem"/>.</summary>
     public const string Held = "lock-held";
-
-    /// <summary>
-    /// 409. The request has a `minHoldMs`, and another client has already run the job. Do not retry. The body is an
-    /// <see cref="AlreadyRanProblem"/>.
-    /// </summary>
-    public const string AlreadyRan = "already-ran";
 }
 
 /// <summary>The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry.</summary>

@@ -6,13 +6,11 @@ namespace LockService.Contracts.Locks;
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AcquireRequest))]
 [JsonSerializable(typeof(LeaseReply))]
-[JsonSerializable(typeof(ReleaseLockRequest))]
 [JsonSerializable(typeof(VerifyRequest))]
 [JsonSerializable(typeof(VerifyReply))]
 [JsonSerializable(typeof(LockReply))]
 [JsonSerializable(typeof(LockListReply))]
 [JsonSerializable(typeof(LockEventReply))]
 [JsonSerializable(typeof(LockHeldProblem))]
-[JsonSerializable(typeof(AlreadyRanProblem))]
 [JsonSerializable(typeof(WaitsReply))]
 internal sealed partial class LockJson : JsonSerializerContext;

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Contracts.Locks;
 
-/// <summary>A page of locks that are held, or in their lock delay or minimum hold.</summary>
+/// <summary>A page of locks that are held, or in their lock delay.</summary>
 /// <param name="Items">The locks, sorted by name.</param>
 /// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
 /// <param name="Prefixes">
@@ -19,16 +19,12 @@ public sealed record LockListReply(
 
 /// <summary>A lock in a list. It has the same fields as a single lock, except that waiters are only counted.</summary>
 /// <param name="Name">The lock's name.</param>
-/// <param name="Held">False if the lock has no holder but is in its lock delay or minimum hold.</param>
+/// <param name="Held">False if the lock has no holder but is in its lock delay.</param>
 /// <param name="Mode">The mode in which the lock is held, or null if it has no holder.</param>
 /// <param name="Holders">The first 100 holders. There is more than one only in shared mode.</param>
 /// <param name="QueueLength">The total number of waiters.</param>
 /// <param name="LockDelayRemainingMs">
-/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise
-/// omitted.
-/// </param>
-/// <param name="LastOwner">
-/// The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted.
+/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.
 /// </param>
 public sealed record ListedLockReply(
     [property: Required] string Name,
@@ -36,6 +32,5 @@ public sealed record ListedLockReply(
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] LockMode? Mode,
     [property: Required] IReadOnlyList<HolderReply> Holders,
     [property: Required] int QueueLength,
-    long? LockDelayRemainingMs = null,
-    string? LastOwner = null
+    long? LockDelayRemainingMs = null
 );

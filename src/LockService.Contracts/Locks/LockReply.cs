@@ -11,11 +11,7 @@ namespace LockService.Contracts.Locks;
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">The total number of waiters.</param>
 /// <param name="LockDelayRemainingMs">
-/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise
-/// omitted.
-/// </param>
-/// <param name="LastOwner">
-/// The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted.
+/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay. Otherwise omitted.
 /// </param>
 public sealed record LockReply(
     [property: Required] string Name,
@@ -24,8 +20,7 @@ public sealed record LockReply(
     [property: Required] IReadOnlyList<HolderReply> Holders,
     [property: Required] IReadOnlyList<WaiterReply> Waiters,
     [property: Required] int QueueLength,
-    long? LockDelayRemainingMs = null,
-    string? LastOwner = null
+    long? LockDelayRemainingMs = null
 );
 
 /// <summary>A holder of a lock.</summary>

@@ -191,5 +191,5 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     /// renewal, so it fails if the record was written.
     /// </summary>
     internal Task ReleaseAsync(LeaseRequest request, int version) =>
-        terminator.EndAsync(request.Lease, new LeaseEnd(request.Node, Version: version) { Reopens = true }, pipelines.NewDeadline());
+        terminator.EndAsync(request.Lease, new LeaseEnd(request.Node, Version: version), pipelines.NewDeadline());
 }

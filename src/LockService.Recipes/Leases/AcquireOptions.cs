@@ -39,14 +39,6 @@ public sealed record AcquireOptions
     /// </summary>
     public TimeSpan LockDelay { get; init; }
 
-    /// <summary>
-    /// The minimum time between this grant and the next, even if the holder releases earlier. Default zero, range 0 to 31 days. Without it,
-    /// a short job can run twice: one runner finishes and releases the lock just before a second runner, which started slightly later,
-    /// acquires it. The minimum does not apply if the lease expires or is revoked, because the job may not have been done. A
-    /// request with a minimum waits only for a run that is still in progress (<see cref="AcquireResult.AlreadyRan"/>).
-    /// </summary>
-    public TimeSpan MinHold { get; init; }
-
     /// <summary>A display name for the holder, 1 to 200 characters.</summary>
     public required string Owner { get; init; }
 
@@ -99,8 +91,6 @@ public sealed record AcquireOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Wait, TimeSpan.FromMinutes(10));
         ArgumentOutOfRangeException.ThrowIfLessThan(LockDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(LockDelay, TimeSpan.FromMinutes(10));
-        ArgumentOutOfRangeException.ThrowIfLessThan(MinHold, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(MinHold, TimeSpan.FromDays(31));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Owner.EnumerateRunes().Count(), 200);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(
             Metadata.Sum(m => Encoding.UTF8.GetByteCount(m.Key) + Encoding.UTF8.GetByteCount(m.Value)),

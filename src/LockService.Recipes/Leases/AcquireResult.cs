@@ -17,7 +17,7 @@ public abstract record AcquireResult
 
         /// <summary>
         /// When to retry: after the shortest remaining TTL of the holders, but at most 5 s, because a holder can release at any time. If a
-        /// lock delay or minimum hold lasts longer, its full remaining time.
+        /// lock delay lasts longer, its full remaining time.
         /// </summary>
         public TimeSpan RetryAfter
         {
@@ -29,12 +29,6 @@ public abstract record AcquireResult
             }
         }
     }
-
-    /// <summary>The request has a <see cref="AcquireOptions.MinHold"/>, and another client has completed the job.</summary>
-    /// <param name="Owner">The holder that ran the job.</param>
-    /// <param name="FencingToken">The token of its lease.</param>
-    /// <param name="AvailableIn">The approximate rest of its minimum hold time; zero if that has elapsed.</param>
-    public sealed record AlreadyRan(string Owner, long FencingToken, TimeSpan AvailableIn) : AcquireResult;
 
     /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
     public sealed record Ended : AcquireResult;

@@ -82,7 +82,7 @@ internal sealed class LeaseMetrics
         {
             Granted(request.Resource.Path, waited);
         }
-        else if (result is AcquireResult.Held or AcquireResult.AlreadyRan or AcquireResult.LimitConflict)
+        else if (result is AcquireResult.Held or AcquireResult.LimitConflict)
         {
             Interlocked.Increment(ref KindOf(request.Resource.Path).Rejected);
         }

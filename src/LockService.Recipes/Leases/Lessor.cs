@@ -129,8 +129,8 @@ internal sealed class Lessor(
 
     /// <summary>Ends a lease for its holder. Continues if the client disconnects.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal async Task<bool> ReleaseAsync(Lease? lease, bool reopens = false) =>
-        lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node) { Reopens = reopens }, NewDeadline());
+    internal async Task<bool> ReleaseAsync(Lease? lease) =>
+        lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node), NewDeadline());
 
     /// <summary>Revokes one lease of a kind that has no lock delay.</summary>
     /// <returns>False if the lease does not exist.</returns>
@@ -163,7 +163,7 @@ internal sealed class Lessor(
 
     private async Task<AcquireResult> ExecuteAsync(LeaseRequest request, Acquire acquire, CancellationToken cancellationToken)
     {
-        if (request.Options.MinHold > TimeSpan.Zero || request.Options.MaxHold is not null)
+        if (request.Options.MaxHold is not null)
         {
             await sharedClock.KnownAsync(cancellationToken);
         }

@@ -15,15 +15,8 @@ public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, I
     /// <summary>The number of holders beyond the first 100.</summary>
     internal int UnlistedHolders { get; init; }
 
-    /// <summary>
-    /// The approximate remaining lock delay or minimum hold time, during which the lock is not granted; null if neither applies.
-    /// </summary>
+    /// <summary>The approximate remaining lock delay, during which the lock is not granted; null if there is none.</summary>
     public TimeSpan? Closed { get; init; }
-
-    /// <summary>
-    /// The owner that last held the lock, if it released early and its minimum hold time is still running; otherwise null.
-    /// </summary>
-    public string? LastOwner { get; init; }
 
     /// <summary>The total number of permits of a semaphore; null for other resources, or if the semaphore does not exist.</summary>
     internal PermitLimit? Limit { get; init; }

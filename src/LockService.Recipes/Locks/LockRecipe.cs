@@ -94,18 +94,14 @@ internal sealed class LockRecipe(
     /// <summary>Releases a lease. Cannot be cancelled. Releasing twice is safe, and the second call returns false.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease.</param>
-    /// <param name="reopens">
-    /// Whether to make the lock available at once, even if <see cref="AcquireOptions.MinHold"/> has not elapsed.
-    /// </param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, bool reopens = false) =>
-        leases.ReleaseAsync(leases.Find(name, leaseId), reopens: reopens);
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
 
     /// <summary>
-    /// Revokes all leases on a lock and ends any lock delay or minimum hold time that is already running. A revoked lease that has a lock
-    /// delay starts that delay. Curator and kazoo clients are not affected. The holders' next renewals fail, and the waiters are served in
-    /// order. Cannot be cancelled.
+    /// Revokes all leases on a lock and ends any lock delay that is already running. A revoked lease that has a lock delay starts that
+    /// delay. Curator and kazoo clients are not affected. The holders' next renewals fail, and the waiters are served in order. Cannot be
+    /// cancelled.
     /// </summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>

@@ -9,7 +9,7 @@ namespace LockService.Store.Instances;
 
 /// <summary>
 /// A monotonic clock that all instances share, for durations that start at one instance and end at another: rate limits, message delays,
-/// TTLs and minimum holds. It counts how long the service has run, never runs faster than real time, and stops while no instance can write
+/// TTLs and maximum holds. It counts how long the service has run, never runs faster than real time, and stops while no instance can write
 /// to ZooKeeper. It also provides the wall clock of ZooKeeper's leader, for comparing with the timestamps of znodes.
 /// </summary>
 /// <remarks>

@@ -149,10 +149,6 @@ internal sealed class BaselineScript(Caller caller)
         await NowAsync("POST /v1/locks/delayed/acquire", new { lockDelayMs = 600_000 });
         await NowAndRetryAsync("DELETE /v1/locks/delayed");
         Later(409, "POST /v1/locks/delayed/acquire");
-
-        leaseId = (await NowAsync("POST /v1/locks/hourly/acquire", new { minHoldMs = HourMs })).Text("leaseId");
-        await NowAsync("POST /v1/leases/release", new { leaseIds = new[] { leaseId } });
-        Later(409, "POST /v1/locks/hourly/acquire");
     }
 
     private async Task SemaphoresAndElectionsAsync()

@@ -20,7 +20,6 @@ internal static partial class ShownResponse
         "expiresAt",
         "remainingMs",
         "lockDelayRemainingMs",
-        "availableInMs",
         "expiresInMs",
         "retryAfterMs",
         "resetMs",

@@ -91,6 +91,10 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         );
         Assert.False((bool)state.Json["held"]!);
         Assert.InRange(state.Number("lockDelayRemainingMs"), 1, 60_000);
+        Answer list = (await fixture.Caller.GetAsync($"/v1/locks?prefix={state.Text("name")}")).Expect(200);
+        var listed = Assert.Single(list.Json["items"]!.AsArray())!;
+        Assert.False((bool)listed["held"]!);
+        Assert.InRange((long)listed["lockDelayRemainingMs"]!, 1, 60_000);
         (await ForceReleaseAsync()).Expect(204);
         (await AcquireAsync()).Expect(200);
     }

@@ -13,21 +13,6 @@ public class LockEndpointTests(ServiceFixture fixture)
     private readonly string _lock = $"/v1/locks/lock-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task Request_with_a_minimum_hold_is_told_who_already_ran_the_job()
-    {
-        string path = $"/v1/locks/job-{Guid.NewGuid():n}";
-        Answer run = (await fixture.Caller.PostAsync($"{path}/acquire", """{"owner":"host-1","minHoldMs":600000}""")).Expect(200);
-        (await fixture.Caller.PostAsync($"{path}/release", $$"""{"leaseId":"{{run.Text("leaseId")}}"}""")).Expect(204);
-
-        Answer skipped = await fixture.Caller.PostAsync($"{path}/acquire", """{"minHoldMs":600000,"waitMs":60000}""");
-
-        skipped.ExpectProblem(409, "already-ran");
-        Assert.Equal(("host-1", run.Number("fencingToken")), (skipped.Text("owner"), skipped.Number("fencingToken")));
-        Assert.InRange(skipped.Number("availableInMs"), 1, 600_000);
-        (await fixture.Caller.PostAsync($"{path}/acquire")).ExpectProblem(409, "lock-held");
-    }
-
-    [Fact]
     public async Task Acquire_returns_the_documented_fields()
     {
         Answer answer = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"Jörg 7","metadata":{"job":"42"}}""");

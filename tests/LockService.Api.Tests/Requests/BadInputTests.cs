@@ -103,7 +103,6 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData(Acquire, "maxHoldMs", "86400001")]
     [InlineData(Acquire, "lockDelayMs", "-1")]
     [InlineData(Acquire, "lockDelayMs", "600001")]
-    [InlineData(Acquire, "minHoldMs", "2678400001")]
     [InlineData(Acquire, "leaseId", "\"\"")]
     [InlineData(Acquire, "leaseId", "\"a\\u0007\"")]
     [InlineData(Acquire, "ttlMs", "twice", """{"ttlMs":1000,"ttlMs":2000}""")]

@@ -101,7 +101,7 @@ public sealed class UnknownOutcomeTests : IDisposable
         RespondWith(isLost ? Lost : () => Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.StoreUnavailable), () =>
             Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost)
         );
-        Call release = Call.EndLease("/v1/locks/a/release", new ReleaseLockRequest { LeaseId = "id" });
+        Call release = Call.EndLease("/v1/locks/a/release", new ReleaseRequest { LeaseId = "id" });
 
         Assert.Equal(code, (await AfterPausesAsync(_caller.SendAsync(release, default), 600)).Problem?.Code);
     }

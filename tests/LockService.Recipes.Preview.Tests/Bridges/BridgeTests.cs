@@ -154,24 +154,6 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task Bridged_clients_wait_until_the_minimum_hold_time_has_elapsed() =>
-        Scenario.RunAsync(async site =>
-        {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            LockGrant held = await TestInstances.GrantedAsync(
-                locks.AcquireAsync("report", s_try with { MinHold = TimeSpan.FromSeconds(20) }, default)
-            );
-            string bridged = await EnterAsync(site, "report");
-
-            await locks.ReleaseAsync("report", held.LeaseId);
-
-            await site.PassAsync(TimeSpan.FromSeconds(19));
-            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
-            await site.PassAsync(TimeSpan.FromSeconds(2));
-            Assert.Equal([bridged], await ContendersAsync(site, "report"));
-        });
-
-    [Fact]
     public Task Contender_of_a_dead_instance_is_removed_within_two_session_timeouts() =>
         Scenario.RunAsync(async site =>
         {

@@ -27,6 +27,17 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async ValueTask DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
+    public Task Lock_without_a_maximum_hold_does_not_start_the_shared_clock() =>
+        Scenario.RunAsync(async site =>
+        {
+            LockRecipe locks = site.Start().Locks;
+
+            await locks.ReleaseAsync("report", (await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default))).LeaseId);
+
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/clock"));
+        });
+
+    [Fact]
     public Task Ttl_is_capped_to_the_maximum_hold_time() =>
         Scenario.RunAsync(async site =>
         {

@@ -17,9 +17,6 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         Nothing,
         Waiting,
         Paused,
-
-        /// <summary>Still listed, but never granted, because the job has already run.</summary>
-        Outrun,
         Holding,
         GivenBack,
     }
@@ -61,7 +58,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
     [InlineData(true, "Withdrawing", "Failed", "Leaving", "Failure", "reported as not applied")]
     [InlineData(true, "Delivering", "Failed", "GivingBack", "OutcomeUnknown", "a retry may hold")]
     [InlineData(true, "AwaitingRetry", "TimedOut", "Leaving", "Rejected", "second response")]
-    [InlineData(false, "Queued", "AlreadyRan", "Done", "AlreadyRan", "stays paused")]
+    [InlineData(false, "Suspending", "Completed", "Done", "Draining", "stays paused")]
     [InlineData(true, "Pausing", "Completed", "Pausing", "None", "cannot finish")]
     public void Search_finds_a_wrong_transition(bool hasKey, string state, string @event, string next, string response, string violation)
     {
@@ -118,7 +115,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             (isDone && world.Response == WaiterResponse.None, "no response was sent"),
             (isDone && world.Stored == Stored.Waiting, "the waiter was left in the queue"),
             (
-                isDone && world.Stored is Stored.Paused or Stored.Outrun && !(hasKey && world.IsDraining),
+                isDone && world.Stored == Stored.Paused && !(hasKey && world.IsDraining),
                 "the waiter stays paused although no retry is expected"
             ),
             (isDelivered && world.Stored == Stored.GivenBack, "the lease was delivered and given back"),
@@ -142,14 +139,9 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             yield return ("another instance grants", world with { Stored = Stored.Holding });
         }
 
-        if (world.Stored is Stored.Waiting or Stored.Paused or Stored.Outrun)
-        {
-            yield return ("a retry or a session expiry removes the waiter", world with { Stored = Stored.Nothing });
-        }
-
         if (world.Stored is Stored.Waiting or Stored.Paused)
         {
-            yield return ("another client completes the job", world with { Stored = Stored.Outrun });
+            yield return ("a retry or a session expiry removes the waiter", world with { Stored = Stored.Nothing });
 
             // The instance marks the stored waiter as paused when its client stops responding, and resumes it when the client responds
             // again. Such a "liveness write" can commit at any later time. It never resumes a waiter that has been through Pausing or
@@ -188,7 +180,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         Stored stored = world.Stored;
         bool holds = stored == Stored.Holding;
         bool isQueued = stored is Stored.Waiting or Stored.Paused;
-        Stored left = isQueued || stored == Stored.Outrun ? Stored.Nothing : stored;
+        Stored left = isQueued ? Stored.Nothing : stored;
         Stored paused = isQueued ? Stored.Paused : stored;
         (WaiterEvent, Stored)[] granted = [(WaiterEvent.Granted, Stored.Holding)];
         (WaiterEvent, Stored)[] shared =
@@ -205,15 +197,13 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             [
                 .. WithFailures([.. granted, (WaiterEvent.Enqueued, Stored.Waiting)]),
                 .. Unchanged(WaiterEvent.Contended, WaiterEvent.Rejected, WaiterEvent.TooManyWaiters),
-                .. Unchanged(WaiterEvent.NotApplied, WaiterEvent.Dropped, WaiterEvent.AlreadyRan),
+                .. Unchanged(WaiterEvent.NotApplied, WaiterEvent.Dropped),
             ],
             WaiterState.Queued =>
             [
                 .. shared,
-                .. When(stored == Stored.Outrun, WaiterEvent.AlreadyRan, stored),
                 .. Unchanged(WaiterEvent.Failed, WaiterEvent.Disconnected, WaiterEvent.LivenessChanged, WaiterEvent.CheckDue),
             ],
-            WaiterState.Withdrawing when stored == Stored.Outrun => WithFailures([(WaiterEvent.AlreadyRan, stored)]),
             WaiterState.Withdrawing when !holds => WithFailures([(isQueued ? WaiterEvent.Completed : WaiterEvent.Dropped, left)]),
             WaiterState.Suspending when !holds => WithFailures([(WaiterEvent.Completed, paused)]),
             WaiterState.Withdrawing or WaiterState.Suspending => WithFailures(granted),

@@ -38,7 +38,6 @@ public sealed class AccountShareTests
     [InlineData("rate limits")]
     [InlineData("locks")]
     [InlineData("lock metadata")]
-    [InlineData("minimum holds")]
     [InlineData("lock delays")]
     [InlineData("waiters")]
     [InlineData("semaphores")]
@@ -300,10 +299,6 @@ public sealed class AccountShareTests
                 break;
             case "lock metadata":
                 await AcquireAsync(instance, name, s_largeLock);
-                break;
-            case "minimum holds":
-                LockGrant briefly = await AcquireAsync(instance, name, s_lock with { MinHold = TimeSpan.FromDays(31) });
-                await AsAsync(null, () => instance.Locks.ReleaseAsync(name, briefly.LeaseId));
                 break;
             case "lock delays":
                 await AcquireAsync(instance, name, s_lock with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) });

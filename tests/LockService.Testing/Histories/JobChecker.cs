@@ -6,17 +6,17 @@ public sealed record JobCaller
     /// <summary>The job's name.</summary>
     public required string Job { get; init; }
 
-    /// <summary>The process's name, which other callers see in <see cref="RunBy"/>.</summary>
-    public required string Name { get; init; }
-
     /// <summary>When the process started.</summary>
     public required TimeSpan Invoked { get; init; }
 
     /// <summary>When the process exited.</summary>
     public required TimeSpan Ended { get; init; }
 
-    /// <summary>The period: how long after this process got the job no other process may run it.</summary>
-    public required TimeSpan Closed { get; init; }
+    /// <summary>How long the service remembers a success: the TTL of the period's counter.</summary>
+    public required TimeSpan Remembered { get; init; }
+
+    /// <summary>The name of the period for which the process ran or skipped the job; null if it did neither.</summary>
+    public string? Period { get; init; }
 
     /// <summary>When the job was observed running in this process, or null if it did not run.</summary>
     public (TimeSpan From, TimeSpan To)? Work { get; init; }
@@ -27,38 +27,30 @@ public sealed record JobCaller
     /// <summary>The process's exit code, or null if it was killed.</summary>
     public int? ExitCode { get; init; }
 
-    /// <summary>
-    /// Whether the process failed to report completion to the service. Its lease then expires, and another process may run the job again.
-    /// </summary>
-    public bool IsUntold { get; init; }
-
-    /// <summary>The process that had already run the job according to the service, or null if the job was not skipped.</summary>
-    public string? RunBy { get; init; }
+    /// <summary>Whether the process reported that the job was already done.</summary>
+    public bool IsSkipped { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"{Name} for {Job} from {Invoked.TotalMilliseconds:F0} to {Ended.TotalMilliseconds:F0} ms, "
+        $"{Job} for {Period} from {Invoked.TotalMilliseconds:F0} to {Ended.TotalMilliseconds:F0} ms, "
         + (
             Work is var (from, to)
                 ? $"running from {from.TotalMilliseconds:F0} to {to.TotalMilliseconds:F0} ms{(IsDone ? "" : " and not done")}"
-                : $"skipped because {RunBy} had run it"
+                : "not running"
         )
         + $", exit code {ExitCode}";
 }
 
 /// <summary>
-/// Checks jobs that must run once per period, however many processes try. Runs must not overlap, a completed job must not run again within
-/// its period, and a process may skip the job only if another one really completed it.
+/// Checks jobs that must run once per period, however many processes try. Runs must not overlap, a completed job must not run again for its
+/// period, and a process may skip the job only if another one really completed it.
 /// </summary>
 public static class JobChecker
 {
     /// <summary>Checks all jobs.</summary>
     /// <param name="callers">Every process that tried to run a job.</param>
-    /// <param name="early">The tolerance for a period that ends early.</param>
-    /// <param name="late">
-    /// Returns the tolerance for a period that ends late, given the end of the run and the start of the process that skipped the job.
-    /// </param>
-    public static CheckReport Check(IReadOnlyList<JobCaller> callers, TimeSpan early, Func<TimeSpan, TimeSpan, TimeSpan> late)
+    /// <param name="tolerance">The tolerance for clock error.</param>
+    public static CheckReport Check(IReadOnlyList<JobCaller> callers, TimeSpan tolerance)
     {
         ArgumentNullException.ThrowIfNull(callers);
         var violations = new List<string>();
@@ -71,25 +63,24 @@ public static class JobChecker
                 where next != one && next.Work!.Value.From >= one.Work!.Value.From
                 where
                     next.Work!.Value.From <= one.Work!.Value.To
-                    || (IsSettled(one) && next.Work!.Value.From < one.Invoked + one.Closed - early)
+                    || (
+                        IsSettled(one)
+                        && next.Period == one.Period
+                        && next.Work!.Value.From < one.Work!.Value.To + one.Remembered - tolerance
+                    )
                 select $"The job ran twice: {one}; {next}."
             );
-            foreach (JobCaller one in job.Where(caller => caller.RunBy is not null))
-            {
-                if (Array.FindLast(runs, run => run.Name == one.RunBy && run.IsDone) is not { Work: var (_, end) } run)
-                {
-                    violations.Add($"The job was skipped because of a run that never completed: {one}.");
-                }
-                else if (end + run.Closed + late(end, one.Invoked) <= one.Invoked)
-                {
-                    violations.Add($"The job was skipped because of a run whose period had ended: {one}; {run}.");
-                }
-            }
+            violations.AddRange(
+                from one in job
+                where
+                    one.IsSkipped && !runs.Any(run => run.IsDone && run.Period == one.Period && run.Work!.Value.To <= one.Ended + tolerance)
+                select $"The job was skipped although no run had completed for its period: {one}."
+            );
         }
 
         violations.AddRange(
             callers
-                .Where(caller => caller is { ExitCode: 0, IsDone: false, RunBy: null })
+                .Where(caller => caller is { ExitCode: 0, IsDone: false, IsSkipped: false })
                 .Select(caller => $"The process succeeded although it neither ran nor skipped the job: {caller}.")
         );
         return new CheckReport(
@@ -100,15 +91,15 @@ public static class JobChecker
                 ["jobs"] = callers.Select(caller => caller.Job).Distinct().Count(),
                 ["callers"] = callers.Count,
                 ["done"] = callers.Count(IsSettled),
-                ["skipped"] = callers.Count(caller => caller.RunBy is not null),
+                ["skipped"] = callers.Count(caller => caller.IsSkipped),
                 ["killed"] = callers.Count(caller => caller.ExitCode is null),
                 ["killed while running"] = callers.Count(caller => caller is { ExitCode: null, Work: not null }),
-                ["done but not reported"] = callers.Count(caller => caller.IsUntold),
-                ["gave up"] = callers.Count(caller => caller.ExitCode > 0),
+                ["done but not reported"] = callers.Count(caller => caller.IsDone && !IsSettled(caller)),
+                ["failed or gave up"] = callers.Count(caller => caller.ExitCode > 0),
             }
         );
     }
 
     /// <summary>Whether the process completed the job and reported it, so that the job must not run again in this period.</summary>
-    private static bool IsSettled(JobCaller caller) => caller is { ExitCode: 0, IsDone: true, IsUntold: false };
+    private static bool IsSettled(JobCaller caller) => caller is { ExitCode: 0, IsDone: true };
 }

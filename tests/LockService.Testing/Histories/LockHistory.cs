@@ -92,15 +92,6 @@ public sealed record LockOperation
     /// <summary>The maximum wait of an acquire (<c>waitMs</c>).</summary>
     public TimeSpan Wait { get; init; }
 
-    /// <summary>The minimum hold time of an acquire: how long the lock stays unavailable after the grant, even if it is released.</summary>
-    public TimeSpan MinHold { get; init; }
-
-    /// <summary>Whether the client releases the lease with <c>reopen</c>, which cancels the minimum hold time.</summary>
-    public bool Reopens { get; init; }
-
-    /// <summary>The run that an <c>already-ran</c> response names; null for any other response.</summary>
-    public (string Owner, long Token)? RanBy { get; init; }
-
     /// <summary>The granted TTL if the operation succeeded, otherwise the requested TTL.</summary>
     public TimeSpan Ttl { get; init; }
 
@@ -126,7 +117,6 @@ public sealed record LockOperation
     public override string ToString() =>
         $"{(Shared ? "shared " : "")}{Call} of {Lock} by '{Owner}' through {Instance} from {Invoked.TotalMilliseconds:F1} to {Completed.TotalMilliseconds:F1} ms: {Outcome} {Status}, "
         + $"{(Permits == 0 ? "" : $"{Permits} permits, ")}token {Token}, ttl {Ttl.TotalMilliseconds} ms, waited {Waited.TotalMilliseconds} of {Wait.TotalMilliseconds} ms"
-        + (RanBy is { } run ? $", already run by {run}" : "")
         + (HungUp is { } hungUp ? $", hung up at {hungUp.TotalMilliseconds:F1} ms" : "");
 }
 

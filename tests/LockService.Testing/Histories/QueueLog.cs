@@ -136,8 +136,8 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     /// Returns the waiters that the new holder wrongly overtook: they were ahead of it, and still wait.
     /// </summary>
     /// <remarks>
-    /// A waiter may be overtaken only if it is paused, or if its job has already run (<see cref="RunChecker"/>). A client that retried can
-    /// have two entries with the same owner; its first position counts.
+    /// A waiter may be overtaken only if it is paused. A client that retried can have two entries with the same owner; its first position
+    /// counts.
     /// </remarks>
     private IEnumerable<LoggedWaiter> PassedBy(LoggedHolder holder)
     {
@@ -146,7 +146,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
         );
         return from waiter in Before.Waiters.TakeWhile(candidate => candidate != former)
             let present = After.Waiters.FirstOrDefault(candidate => candidate.Node == waiter.Node)
-            where present is not null && !waiter.IsPaused && !present.IsPaused && !After.HasRunFor(present)
+            where present is not null && !waiter.IsPaused && !present.IsPaused
             select present;
     }
 }
@@ -162,15 +162,10 @@ internal sealed record LoggedQueue
 
     public IReadOnlyList<LoggedWaiter> Waiters { get; init; } = [];
 
-    public LoggedRun? LastRun { get; init; }
-
     /// <summary>The page indexes of the long lists, by the lists' names.</summary>
     public Dictionary<string, LoggedPageIndex> Pages { get; init; } = [];
 
     internal IReadOnlyCollection<string> MismatchedPages { get; private init; } = [];
-
-    /// <summary>Whether the waiter has a minimum hold time, and a run has completed since it arrived.</summary>
-    internal bool HasRunFor(LoggedWaiter waiter) => waiter.Lease.MinHoldMs > 0 && waiter.RunsBefore < LastRun?.Number;
 
     /// <summary>Parses the data that a transaction wrote, given the pages after it. Null data means that the znode was deleted.</summary>
     internal static LoggedQueue Parse(string? data, Dictionary<string, string> pages, long zxid)
@@ -233,12 +228,7 @@ internal sealed record LoggedHolder(string Node, string Owner, int Mode, int Per
 /// <param name="Session">The name of the ephemeral znode of the waiter's instance.</param>
 /// <param name="Lease">The requested lease.</param>
 /// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
-/// <param name="RunsBefore">The number of runs that had completed when the waiter arrived.</param>
-internal sealed record LoggedWaiter(string Node, string Session, LoggedLease Lease, bool IsPaused, long RunsBefore);
-
-/// <param name="Number">The number of completed runs: normal releases of leases with a minimum hold time.</param>
-internal sealed record LoggedRun(long Number);
+internal sealed record LoggedWaiter(string Node, string Session, LoggedLease Lease, bool IsPaused);
 
 /// <param name="Owner">The holder's name.</param>
-/// <param name="MinHoldMs">The minimum hold time, or 0.</param>
-internal sealed record LoggedLease(string Owner, long MinHoldMs);
+internal sealed record LoggedLease(string Owner);

@@ -39,6 +39,8 @@ internal sealed class Operator
 
     internal Task<JsonNode?> PutAsync(string path, object body) => SendAsync(HttpMethod.Put, path, body);
 
+    internal Task<JsonNode?> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path);
+
     private async Task<JsonNode?> SendAsync(
         HttpMethod method,
         string path,

@@ -52,20 +52,17 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
     }
 
     [Fact]
-    public async Task Lock_in_its_minimum_hold_is_listed_with_its_last_owner_and_its_whole_remaining_time_and_not_as_an_error()
+    public async Task Lock_in_its_lock_delay_is_listed_with_its_whole_remaining_time()
     {
-        JsonNode? lease = await fixture.Ada.PostAsync("locks/zz-daily/acquire", new { owner = "server-a", minHoldMs = 86_400_000 });
-        await fixture.Ada.PostAsync("locks/zz-daily/release", new { leaseId = (string)lease!["leaseId"]! });
+        await fixture.Ada.PostAsync("locks/zz-delayed/acquire", new { ttlMs = 600_000, lockDelayMs = 600_000 });
+        await fixture.Ada.DeleteAsync("locks/zz-delayed");
 
-        await using ConsoleWindow window = await fixture.OpenAsync("locks?prefix=zz-daily", fixture.Ada, Screen(1366));
+        await using ConsoleWindow window = await fixture.OpenAsync("locks?prefix=zz-delayed", fixture.Ada, Screen(1366));
 
-        await window.SeeAsync("server-a");
-        await ConsoleWindow.See(window.Main.GetByText("minimum hold", new() { Exact = true }));
+        await ConsoleWindow.See(window.Main.GetByText("lock delay", new() { Exact = true }));
         Assert.Empty(await FindClippedAsync(window, ".row > span"));
-        await Assertions.Expect(window.Main.Locator(".chip.bad")).ToHaveCountAsync(0);
-        await window.GoAsync("locks/zz-daily");
+        await window.GoAsync("locks/zz-delayed");
         await window.SeeAsync("unavailable for");
-        await Assertions.Expect(window.Main.Locator(".chip.bad")).ToHaveCountAsync(0);
     }
 
     [Theory]

@@ -64,22 +64,6 @@ public sealed class LockLogCheckerTests
     }
 
     [Fact]
-    public void Waiter_with_a_minimum_hold_may_be_overtaken_only_if_a_run_has_completed_since_it_arrived()
-    {
-        Accepted(Overtake(minHoldMs: 1, runsBefore: 0));
-        Rejected(Overtake(minHoldMs: 1, runsBefore: 1));
-        Rejected(Overtake(minHoldMs: 0, runsBefore: 0));
-
-        static LoggedTransaction[] Overtake(int minHoldMs, int runsBefore)
-        {
-            string rest = $$"""
-                "lastRun":{"number":1},"waiters":[{"lease":{"owner":"a","minHoldMs":{{minHoldMs}} },"runsBefore":{{runsBefore}},"node":"a"}]
-                """;
-            return [new(1, [new(Lock, $"{{{rest}}}")]), new(2, [new(Lock, $$"""{{{rest}},"holders":[{{Holder("b")}}]}"""), Begin("b")])];
-        }
-    }
-
-    [Fact]
     public void Grant_to_a_waiter_of_a_dead_instance_is_reported()
     {
         LoggedTransaction[] before = [new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a:1", "b")])];

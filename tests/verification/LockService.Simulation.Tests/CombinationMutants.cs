@@ -28,15 +28,5 @@ internal static class CombinationMutants
             },
             "elections"
         ),
-        (
-            new()
-            {
-                Name = "waiter-runs-a-completed-job",
-                Guard = "A waiter with a minimum hold time is not granted the lock after another client has completed the job.",
-                Checker = "runs",
-                Edits = [new(Recipes + "Leases/Model/LeaseDocument.cs", "!waiter.IsPaused && !HasRunFor(waiter)", "!waiter.IsPaused")],
-            },
-            "jobs"
-        ),
     ];
 }

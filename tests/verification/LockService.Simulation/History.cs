@@ -78,7 +78,7 @@ internal sealed class History
         kind switch
         {
             WorkloadKind.Locks => new LeaseWorkload(_cluster, LeaseKind.Locks),
-            WorkloadKind.Jobs => new LeaseWorkload(_cluster, LeaseKind.Jobs),
+            WorkloadKind.LockDelays => new LeaseWorkload(_cluster, LeaseKind.LockDelays),
             WorkloadKind.Elections => new LeaseWorkload(_cluster, LeaseKind.Lead),
             WorkloadKind.Semaphores => new LeaseWorkload(_cluster, LeaseKind.Permits),
             WorkloadKind.Counters => new CounterWorkload(_cluster),

@@ -15,12 +15,6 @@ import { watchWaits } from "./waits.js";
 /** @param {Api["ListedLockReply"]} lock */
 const ageOf = (lock) => Math.max(0, ...lock.holders.map((holder) => since(holder.acquiredAt)));
 
-/**
- * A minimum hold follows a normal release, such as that of a daily job. A lock delay follows an expiry or a force-release.
- * @param {Api["ListedLockReply"]} lock
- */
-const toneOfBlocked = (lock) => (lock.lastOwner ? "" : "bad");
-
 /** The service lists at most this many holders of a lock. */
 const maxHolders = 100;
 
@@ -46,17 +40,12 @@ const deadlock = ["possible deadlock", "bad"];
 const waitersOf = (lock, seen) => (seen.deadlockedLocks.has(lock.name) ? chip(...deadlock) : waiting(lock.queueLength));
 
 /**
- * The row of a lock that has no holder but is in its lock delay or minimum hold.
+ * The row of a lock that has no holder but is in its lock delay.
  * @param {Timed<Api["ListedLockReply"]>} lock
  * @param {Scale} scale
  */
 const blockedRow = (lock, scale) => [
-  h(
-    "span",
-    { class: "holders" },
-    chip(lock.lastOwner ? "minimum hold" : "lock delay", toneOfBlocked(lock)),
-    lock.lastOwner && truncated(lock.lastOwner),
-  ),
+  h("span", { class: "holders" }, chip("lock delay", "bad")),
   track(held(scale, 0, leftOf({ remainingMs: lock.lockDelayRemainingMs }, lock))),
   h("span", { class: "dim" }, `free in ${duration(lock.lockDelayRemainingMs ?? 0)}`),
   waiting(lock.queueLength),
@@ -84,7 +73,7 @@ export const line = (number) => (number > 0 ? [[counted(number, "waiter"), "wait
  */
 function stateOf(lock) {
   if (lock.held) return [lock.mode === "shared" ? "shared" : "held", "good"];
-  return lock.lockDelayRemainingMs ? [`unavailable for ${duration(lock.lockDelayRemainingMs)}`, toneOfBlocked(lock)] : ["free", ""];
+  return lock.lockDelayRemainingMs ? [`unavailable for ${duration(lock.lockDelayRemainingMs)}`, "bad"] : ["free", ""];
 }
 
 /** @type {Kind<Api["ListedLockReply"], Api["LockReply"], Waits>} */
@@ -92,7 +81,7 @@ export const locks = {
   path: "locks",
   title: "Locks",
   singular: "lock",
-  about: "Locks that are held, or that have no holder but cannot be acquired yet (lock delay or minimum hold time).",
+  about: "Locks that are held, or that have no holder but cannot be acquired yet (lock delay).",
   none: "No locks are held.",
   hasTimes: true,
   head: ["Holder", "Time", "Held for", "Waiters"],

@@ -16,7 +16,7 @@ internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, Lock
     internal static IEnumerable<WaitEdge> Of(string name, LeaseDocument document, DateTimeOffset now)
     {
         var before = new List<Waiter>();
-        foreach (Waiter waiter in document.Contenders)
+        foreach (Waiter waiter in document.Waiters)
         {
             IEnumerable<(string Node, string Owner, bool Holds)> blocking = document
                 .Holders.Where(holder => !holder.IsDelay && IsBlocked(waiter, holder.Mode))

@@ -40,23 +40,11 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>
     /// Whether this entry only keeps the lock unavailable, instead of being a client's lease. Such a delay follows an expired or revoked
-    /// lease that has a lock delay, a lease that was released before its minimum hold time, or a lease whose znode was lost. In a semaphore
-    /// it blocks only its own <see cref="Permits"/>.
+    /// lease that has a lock delay, or a lease whose znode was lost. In a semaphore it blocks only its own <see cref="Permits"/>.
     /// </summary>
     public bool IsDelay { get; init; }
 
-    /// <summary>
-    /// The minimum hold time in milliseconds. If the lease is released sooner, a delay (<see cref="IsDelay"/>) blocks the lock for the rest
-    /// of that time, and carries the same value here.
-    /// </summary>
-    public long MinHoldMs { get; init; }
-
-    /// <summary>
-    /// The time of the grant on the shared clock; 0 without a minimum hold, or if the granting instance did not know the shared time.
-    /// </summary>
-    public long HeldFrom { get; init; }
-
-    /// <summary>The quota account that pays for the delay after the lease. Null without a lock delay or a minimum hold time.</summary>
+    /// <summary>The quota account that pays for the delay after the lease. Null without a lock delay.</summary>
     public string? Account { get; init; }
 
     /// <summary>The waiter to which the pending write grants this lease; null for an existing holder.</summary>
@@ -73,7 +61,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>The approximate size in the queue's znode.</summary>
     [JsonIgnore]
-    internal int Bytes => (MinHoldMs > 0 || DelayMs > 0 ? 195 : 125) + StoredJson.SizeOf(Owner);
+    internal int Bytes => (DelayMs > 0 ? 195 : 125) + StoredJson.SizeOf(Owner);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 
@@ -85,8 +73,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             Permits = waiter.Lease.Permits,
             TtlMs = waiter.Lease.TtlMs,
             DelayMs = waiter.Lease.DelayMs,
-            MinHoldMs = waiter.Lease.MinHoldMs,
-            Account = waiter.Lease.MinHoldMs > 0 || waiter.Lease.DelayMs > 0 ? waiter.Lease.Account : null,
+            Account = waiter.Lease.DelayMs > 0 ? waiter.Lease.Account : null,
             Grant = waiter,
         };
 
@@ -94,27 +81,24 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     /// Builds the delay that replaces this entry after its znode was lost. The time of the last renewal is lost too, so the delay lasts a
     /// full TTL and then the lease's own lock delay.
     /// </summary>
-    internal Holder ToReplacement(string instance)
-    {
-        var delay = new Holder(NewDelayNode(), Owner, LockMode.Exclusive)
+    internal Holder ToReplacement(string instance) => ToDelay(Math.Max(TtlMs + DelayMs, 1), instance);
+
+    /// <summary>Builds a delay that takes the place of this entry for the given time.</summary>
+    internal Holder ToDelay(long ttlMs, string instance) =>
+        new(NewDelayNode(), Owner, LockMode.Exclusive)
         {
             IsDelay = true,
-            TtlMs = Math.Max(TtlMs + DelayMs, 1),
+            TtlMs = ttlMs,
             Permits = Permits,
-            MinHoldMs = IsDelay ? MinHoldMs : 0,
             Account = Account,
-        };
-        return delay with
-        {
             Record = new LeaseRecord
             {
                 Owner = Owner,
                 Account = Account,
-                TtlMs = delay.TtlMs,
+                TtlMs = ttlMs,
                 Instance = instance,
             },
         };
-    }
 }
 
 /// <summary>Describes how a write ends a lease.</summary>
@@ -125,12 +109,6 @@ internal sealed record LeaseEnd(string Node, LockEventType? Reason = null, int V
 {
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }
-
-    /// <summary>Whether a release makes the lock available at once, even if the lease's minimum hold time has not elapsed.</summary>
-    internal bool Reopens { get; init; }
-
-    /// <summary>Whether this is a normal release of a lease with a minimum hold time (<see cref="CompletedRun"/>).</summary>
-    internal bool CompletesRun { get; init; }
 
     /// <summary>
     /// Set after a version conflict on the lease's znode: a renewal has won the race, so the next attempt keeps the lease.

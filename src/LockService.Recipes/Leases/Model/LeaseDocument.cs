@@ -14,7 +14,6 @@ namespace LockService.Recipes.Leases.Model;
 /// ahead of it is blocked. For example, a new reader queues behind a waiting writer although it could share the lock with the current
 /// readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. A waiter is paused
 /// (<see cref="Waiter.IsPaused"/>) while its client is disconnected or unresponsive. Paused waiters are skipped and keep their positions.
-/// So are waiters whose job has already run (<see cref="HasRunFor"/>), until they are removed.
 /// </para>
 /// <para>
 /// The other methods grant nothing. Each change is followed by <see cref="Advance"/> before it is stored, so the write that ends a lease
@@ -61,9 +60,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
     /// <summary>The waiters in arrival order.</summary>
     public Waiter[] Waiters { get; init; } = [];
-
-    /// <summary>The lock's latest completed run; null if there was none since its znode was created.</summary>
-    public CompletedRun? LastRun { get; init; }
 
     /// <summary>The current value of an election's leader, as JSON. If null, the value in the leader's lease applies.</summary>
     public string? Value { get; init; }
@@ -116,10 +112,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     [JsonIgnore]
     internal bool IsVacant => Holders.Length == 0 && Waiters.Length == 0 && Limit is not { IsSet: true };
 
-    /// <summary>The waiters that can still be granted a lease (<see cref="HasRunFor"/>).</summary>
-    [JsonIgnore]
-    internal Waiter[] Contenders => LastRun is null ? Waiters : Array.FindAll(Waiters, waiter => !HasRunFor(waiter));
-
     /// <summary>The permits in use.</summary>
     [JsonIgnore]
     internal int Held => Holders.Sum(holder => holder.Permits);
@@ -151,8 +143,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         Pages is null ? this : Pages.Load(this, pages);
 
     /// <summary>
-    /// The rule for who is next: skips the waiters that are paused or whose job has already run, grants a lease while the next waiter
-    /// fits, and stops at the first that does not. Returns the same object if nothing is granted.
+    /// The rule for who is next: skips paused waiters, grants a lease while the next waiter fits, and stops at the first that does not.
+    /// Returns the same object if nothing is granted.
     /// </summary>
     internal LeaseDocument Advance()
     {
@@ -165,13 +157,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         return document;
     }
 
-    private Waiter? NextWaiter() => Array.Find(Waiters, waiter => !waiter.IsPaused && !HasRunFor(waiter));
-
-    /// <summary>
-    /// Whether the waiter has a minimum hold time, and a run has completed since it arrived. It is never granted the lock. It stays listed
-    /// until its own instance has responded and removed it, so that a retry finds the same outcome even if the hold has elapsed.
-    /// </summary>
-    internal bool HasRunFor(Waiter waiter) => waiter.Lease.MinHoldMs > 0 && waiter.RunsBefore < LastRun?.Number;
+    private Waiter? NextWaiter() => Array.Find(Waiters, waiter => !waiter.IsPaused);
 
     /// <summary>Whether the waiter is compatible with the holders.</summary>
     private bool Fits(Waiter waiter)
@@ -245,11 +231,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             return this with { Dropped = [.. Dropped, newcomer.Node] };
         }
 
-        if (newcomer.Lease.MinHoldMs > 0 && LastRun is { } run)
-        {
-            newcomer = newcomer with { RunsBefore = run.Number };
-        }
-
         if (OriginalOf(newcomer) is not { } original)
         {
             return this with { Waiters = [.. Waiters, newcomer] };
@@ -300,7 +281,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             Holders = end.Delay is { } delay ? [.. left, delay] : [.. left],
             EndedLeases = [.. EndedLeases, end],
             Value = null,
-            LastRun = end.CompletesRun ? new CompletedRun(holder.Owner, holder.Token, (LastRun?.Number ?? 0) + 1) : LastRun,
         };
     }
 

@@ -51,17 +51,6 @@ internal sealed record LeaseRecord : StoredRecord
     /// <summary>The lock delay in milliseconds: how long the lock stays unavailable after this lease expires or is revoked.</summary>
     public long DelayMs { get; init; }
 
-    /// <summary>
-    /// The minimum hold time in milliseconds: an earlier release keeps the lock unavailable until this long after the grant.
-    /// </summary>
-    public long MinHoldMs { get; init; }
-
-    /// <summary>
-    /// When the lock becomes available again, in milliseconds on the shared clock. Set only in the znode that blocks a lock after a release
-    /// before the minimum hold time. 0 in other records, and if the shared time was unknown.
-    /// </summary>
-    public long OpensAt { get; init; }
-
     /// <summary>Exclusive or shared. Ignored for semaphores.</summary>
     public LockMode Mode { get; init; }
 

@@ -29,7 +29,6 @@ internal sealed record LeaseRequest
             TtlMs = (long)(options.MaxHold < options.Ttl ? options.MaxHold.Value : options.Ttl).TotalMilliseconds,
             MaxHoldMs = (long?)options.MaxHold?.TotalMilliseconds ?? 0,
             DelayMs = (long)options.LockDelay.TotalMilliseconds,
-            MinHoldMs = (long)options.MinHold.TotalMilliseconds,
             Mode = options.Mode,
             Permits = options.Permits,
             Metadata = options.Metadata.Count == 0 ? null : options.Metadata,

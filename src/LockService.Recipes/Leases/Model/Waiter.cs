@@ -30,11 +30,6 @@ internal sealed record Waiter : StoredRecord
     /// <summary>The idempotency record to create with the grant; null if the request has no key.</summary>
     public DeferredRecord? Key { get; init; }
 
-    /// <summary>
-    /// The number of runs that had completed when the waiter arrived (<see cref="CompletedRun.Number"/>); 0 without a minimum hold time.
-    /// </summary>
-    public long RunsBefore { get; init; }
-
     /// <summary>Whether the client is disconnected or unresponsive. A paused waiter is skipped, but keeps its position.</summary>
     public bool IsPaused { get; init; }
 

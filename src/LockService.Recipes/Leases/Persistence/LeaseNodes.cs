@@ -30,7 +30,7 @@ internal sealed class LeaseNodes(
 )
 {
     /// <summary>
-    /// The most waiters of other instances that one write notifies of a drop or a completed run. Deleting a semaphore can drop
+    /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop
     /// thousands, and the rest learn of it from their instance's periodic check of the queue.
     /// </summary>
     private const int MaxNotices = 200;
@@ -119,10 +119,8 @@ internal sealed class LeaseNodes(
             }
         }
 
-        IEnumerable<Waiter> outrun =
-            after.LastRun == old.LastRun ? [] : after.Waiters.Where(waiter => after.HasRunFor(waiter) && !old.HasRunFor(waiter));
-        IEnumerable<Waiter> rejected = DroppedWaiters(removed, added, after).Concat(outrun);
-        foreach (Waiter waiter in rejected.Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
+        IEnumerable<Waiter> dropped = DroppedWaiters(removed, added, after);
+        foreach (Waiter waiter in dropped.Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
         {
             AddNotice(write, waiter);
         }
@@ -185,11 +183,6 @@ internal sealed class LeaseNodes(
             localWaiters.Find(node)?.Notify(WaiterNotification.Dropped);
         }
 
-        if (after.LastRun != old.LastRun)
-        {
-            localWaiters.ReportRun(after.AsCommitted(written.Zxid));
-        }
-
         if (after.HasMaxGrants || after.UnsavedPauses is not null || after.Pages is { HasEmptyPages: true })
         {
             // This write reached its limit on grants, pauses or deleted pages, so another write must continue.
@@ -244,9 +237,9 @@ internal sealed class LeaseNodes(
     }
 
     /// <summary>
-    /// Whether a lease is replaced by a lock delay, or by the rest of its minimum hold time, that still exists after this write. A
-    /// force-release that is batched into the same write may already have ended that delay. A delay that exists takes over the lease's
-    /// znodes in Curator or kazoo locks (<see cref="LeaseBindings.PassTo"/>).
+    /// Whether a lease is replaced by a lock delay that still exists after this write. A force-release that is batched into the same write
+    /// may already have ended that delay. A delay that exists takes over the lease's znodes in Curator or kazoo locks
+    /// (<see cref="LeaseBindings.PassTo"/>).
     /// </summary>
     private static bool IsFollowed(LeaseEnd end, LeaseDocument after) => end.Delay is { } delay && after.HolderOf(delay.Node) is not null;
 

@@ -198,14 +198,8 @@ internal sealed class LeasePolicy(
             return holder;
         }
 
-        bool needsSharedTime = grant.Lease.MinHoldMs > 0 || grant.Lease.MaxHoldMs > 0;
-        long sharedNow = needsSharedTime && sharedClock.IsKnown ? sharedClock.Latest : 0;
-        LeaseRecord lease = grant.Lease with { Since = now, HeldFrom = grant.Lease.MaxHoldMs > 0 ? sharedNow : 0 };
-        return holder with
-        {
-            HeldFrom = grant.Lease.MinHoldMs > 0 ? sharedNow : holder.HeldFrom,
-            SinceMs = now.ToUnixTimeMilliseconds(),
-            Grant = grant with { Lease = lease, SentAt = clock.GetTimestamp() },
-        };
+        long sharedNow = grant.Lease.MaxHoldMs > 0 && sharedClock.IsKnown ? sharedClock.Latest : 0;
+        LeaseRecord lease = grant.Lease with { Since = now, HeldFrom = sharedNow };
+        return holder with { SinceMs = now.ToUnixTimeMilliseconds(), Grant = grant with { Lease = lease, SentAt = clock.GetTimestamp() } };
     }
 }

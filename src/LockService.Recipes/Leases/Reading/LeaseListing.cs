@@ -15,9 +15,7 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
     /// </summary>
     private const int MaxPages = 20;
 
-    /// <summary>
-    /// Lists held resources, locks in their lock delay or minimum hold, and semaphores that have a limit, ordered by name.
-    /// </summary>
+    /// <summary>Lists held resources, locks in their lock delay, and semaphores that have a limit, ordered by name.</summary>
     internal async Task<Page<LockState>> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var held = new List<LockState>();
@@ -47,8 +45,8 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
     }
 
     /// <summary>
-    /// Whether a resource appears in the list. A lock in its lock delay or minimum hold is listed although it has no holder, because it
-    /// cannot be acquired and counts against the quotas.
+    /// Whether a resource appears in the list. A lock in its lock delay is listed although it has no holder, because it cannot be acquired
+    /// and counts against the quotas.
     /// </summary>
     private bool IsListed(LeaseDocument? document) =>
         document is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] }

@@ -130,10 +130,6 @@ internal sealed class LeaseReader(
     private LockState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
     {
         DateTimeOffset now = clock.GetUtcNow();
-        Waiter[] waiters = document.Contenders;
-        SeenHolder? delay = holders
-            .Where(entry => entry.Holder.IsDelay)
-            .MaxBy(entry => Remaining(resource, entry.Holder.Node, entry.Lease));
         return new LockState(
             resource.Name,
             [
@@ -141,12 +137,13 @@ internal sealed class LeaseReader(
                     .Where(entry => !entry.Holder.IsDelay)
                     .Select(entry => Describe(resource, entry.Holder, entry.Lease, document.Value)),
             ],
-            withWaiters ? [.. waiters.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
-            waiters.Length
+            withWaiters ? [.. document.Waiters.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
+            document.Waiters.Length
         )
         {
-            Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
-            LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,
+            Closed = holders
+                .Where(entry => entry.Holder.IsDelay)
+                .Max(entry => (TimeSpan?)Remaining(resource, entry.Holder.Node, entry.Lease)),
             UnlistedHolders = document.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
             Limit = document.Limit,
             Held = document.Held,

@@ -147,7 +147,7 @@ internal sealed partial class ForceRelease(
 
         // A delay's token was never given to a client, so it would only mislead.
         return holder.IsDelay
-            ? $"the {(holder.MinHoldMs > 0 ? "minimum hold" : "lock delay")} after {owner}"
+            ? $"the lock delay after {owner}"
             : string.Create(CultureInfo.InvariantCulture, $"{owner} ({holder.Mode.ToString().ToLowerInvariant()}, token {holder.Token})");
     }
 

@@ -27,12 +27,6 @@ internal sealed partial class LeaseObserver
     /// </summary>
     private static readonly TimeSpan s_reminderResponseTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The end of a minimum hold is a time on the shared clock. While this instance does not know the shared time, it checks this often
-    /// whether it can now convert that end to its local clock.
-    /// </summary>
-    private static readonly TimeSpan s_sharedClockPollInterval = TimeSpan.FromSeconds(1);
-
     private static readonly Comparer<TrackedLease> s_byDueTime = Comparer<TrackedLease>.Create(
         (lease, other) => (lease.Due, lease.Number).CompareTo((other.Due, other.Number))
     );
@@ -92,7 +86,6 @@ internal sealed partial class LeaseObserver
     /// <param name="handler">Parses and expires the lease.</param>
     /// <param name="content">The parsed data of that version, for <see cref="Known"/>.</param>
     /// <param name="age">A lower bound of the time since the grant.</param>
-    /// <param name="opensAt">See <see cref="LeaseRecord.OpensAt"/>.</param>
     /// <param name="writtenAtMs">The znode's mtime if the version was read; 0 if this instance has just written it.</param>
     internal void Observe(
         string path,
@@ -101,7 +94,6 @@ internal sealed partial class LeaseObserver
         IExpiryHandler handler,
         object? content = null,
         TimeSpan age = default,
-        long opensAt = 0,
         long writtenAtMs = 0
     )
     {
@@ -115,7 +107,6 @@ internal sealed partial class LeaseObserver
                 {
                     Path = path,
                     IsDelay = Holder.IsDelayNode(path.AsSpan(path.LastIndexOf('/') + 1)),
-                    OpensAt = opensAt,
                     Handler = handler,
                     Number = _nextNumber++,
                     GrantedAt = now,
@@ -129,7 +120,6 @@ internal sealed partial class LeaseObserver
                 RestartCountdown(lease, version, ttl, content, writtenAtMs);
             }
 
-            ResolveOpensAt(lease);
             lease.SeenAt = now;
             lease.GrantedAt = Math.Min(lease.GrantedAt, now - Ticks(age));
 
@@ -479,7 +469,6 @@ internal sealed partial class LeaseObserver
                 break;
             }
 
-            ResolveOpensAt(lease);
             long due = DueAt(lease);
             if (due > now)
             {
@@ -546,27 +535,9 @@ internal sealed partial class LeaseObserver
         return schedule;
     }
 
-    /// <summary>
-    /// Converts the end of a minimum hold from the shared clock to a countdown on the local clock, once the shared time is known. The
-    /// shared clock stops while this instance is disconnected, but the local clock keeps running.
-    /// </summary>
-    private void ResolveOpensAt(TrackedLease lease)
-    {
-        if (lease.OpensAt > 0 && _sharedClock.IsKnown)
-        {
-            CountDown(lease, TimeSpan.FromMilliseconds(Math.Min(LeftOf(lease).TotalMilliseconds, lease.OpensAt - _sharedClock.Now)));
-            lease.OpensAt = 0;
-        }
-    }
-
     private long DueAt(TrackedLease lease)
     {
         long due = CountdownEnd(lease);
-        if (lease.OpensAt > 0)
-        {
-            due = Math.Min(due, _clock.GetTimestamp() + Ticks(s_sharedClockPollInterval));
-        }
-
         return NextReminder(lease) is { } reminder && reminder <= lease.PriorityUntil ? Math.Min(due, reminder) : due;
     }
 

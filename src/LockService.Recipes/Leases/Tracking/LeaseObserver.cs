@@ -105,7 +105,7 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
         LeaseRecord record = held.Record;
         if (record.TtlMs > 0)
         {
-            Observe(path, version, record.Lease, _holderExpiry.Value, isCached ? held : null, record.Age, record.OpensAt, writtenAtMs);
+            Observe(path, version, record.Lease, _holderExpiry.Value, isCached ? held : null, record.Age, writtenAtMs);
         }
     }
 

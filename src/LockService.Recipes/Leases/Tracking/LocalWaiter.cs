@@ -16,16 +16,12 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     private volatile TaskCompletionSource _changed = NewSignal();
     private volatile bool _isDetached;
     private GrantedLease? _lease;
-    private volatile LeaseDocument? _afterRun;
     private int _notifications;
 
     internal LeaseRequest Request => request;
 
     /// <summary>The lease, or null until the grant is known.</summary>
     internal GrantedLease? Lease => Volatile.Read(ref _lease);
-
-    /// <summary>A state of the queue in which the request's job has already run, or null.</summary>
-    internal LeaseDocument? AfterRun => _afterRun;
 
     /// <summary>The request's entry as it joined the queue, with the arrival time of its first attempt; null if it has not joined.</summary>
     internal Waiter? Queued { get; set; }
@@ -64,21 +60,10 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
         {
             Grant(new HeldLease(request.Template with { Since = clock.GetUtcNow() }, holder.Token), sendTimes.Before(holder.Token));
         }
-        else if (document.WaiterOf(request.Node) is not { } waiter)
+        else if (document.WaiterOf(request.Node) is null)
         {
             Notify(WaiterNotification.Dropped);
         }
-        else if (document.HasRunFor(waiter))
-        {
-            ReportRun(document);
-        }
-    }
-
-    /// <summary>Posts <see cref="AfterRun"/>.</summary>
-    internal void ReportRun(LeaseDocument document)
-    {
-        _afterRun = document;
-        Signal();
     }
 
     internal void Notify(WaiterNotification notification)
@@ -132,15 +117,6 @@ internal sealed class LocalWaiters(CoordinationOptions options)
         foreach (LocalWaiter waiter in _byNode.Values.Where(matches))
         {
             waiter.Notify(WaiterNotification.Reconnected);
-        }
-    }
-
-    /// <summary>Notifies the waiters whose job has already run according to a committed state of their queue.</summary>
-    internal void ReportRun(LeaseDocument document)
-    {
-        foreach (Waiter waiter in document.LastRun is null ? [] : document.Waiters.Where(document.HasRunFor))
-        {
-            Find(waiter.Node)?.ReportRun(document);
         }
     }
 

@@ -46,14 +46,9 @@ internal sealed class TrackedLease
 
     /// <summary>
     /// The length of the countdown from <see cref="Since"/>, if less than the full <see cref="Ttl"/> is known to remain; otherwise null.
-    /// The value comes from a <c>SavedLeaseTime</c>, or from the end of a minimum hold (<see cref="OpensAt"/>).
+    /// The value comes from a <c>SavedLeaseTime</c>.
     /// </summary>
     internal TimeSpan? Left { get; set; }
-
-    /// <summary>
-    /// When a minimum hold ends, in milliseconds on the shared clock; 0 once it has been converted to <see cref="Left"/>.
-    /// </summary>
-    internal long OpensAt { get; set; }
 
     /// <summary>The lease was granted at this time or earlier.</summary>
     internal long GrantedAt { get; set; }

@@ -2,7 +2,6 @@ using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
-using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
@@ -32,25 +31,11 @@ internal sealed class Acquirer(
         Acquisition acquisition = NewAcquisition(request);
         AcquireResult result = await acquisition.RunAsync(cancellationToken);
 
-        // A request must not be rejected on arrival because of a lease or a minimum hold whose expiry is overdue.
-        if (result is not (AcquireResult.Held or AcquireResult.AlreadyRan) || acquisition.HasQueued)
-        {
-            return result;
-        }
-
-        bool isHoldOverdue = result is AcquireResult.AlreadyRan && acquisition.Blockers.Any(path => observer.FindOverdue(path) is not null);
-        bool hasChanged = await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken);
-        if (isHoldOverdue)
-        {
-            // A client does not retry after "already ran", so that result would make it skip the job for a whole period.
-            return hasChanged
-                ? await AcquireAsync(request, cancellationToken)
-                : throw new StoreUnavailableException(
-                    "The minimum hold time of the previous run has elapsed, but could not be ended in time."
-                );
-        }
-
-        return hasChanged ? await NewAcquisition(request).RunAsync(cancellationToken) : result;
+        // A request must not be rejected on arrival because of a lease whose expiry is overdue.
+        bool isRejectedAtOnce = result is AcquireResult.Held && !acquisition.HasQueued;
+        return isRejectedAtOnce && await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken)
+            ? await NewAcquisition(request).RunAsync(cancellationToken)
+            : result;
     }
 
     private Acquisition NewAcquisition(LeaseRequest request) =>

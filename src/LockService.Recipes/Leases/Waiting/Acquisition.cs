@@ -193,8 +193,6 @@ internal sealed class Acquisition(
                 return new AcquireResult.Granted(grant!);
             case WaiterResponse.Rejected:
                 return await rejection.DescribeAsync(request, _blocking, HasQueued, cancellationToken);
-            case WaiterResponse.AlreadyRan:
-                return await rejection.DescribeRunAsync(request, _waiter.AfterRun ?? _blocking, cancellationToken);
             case WaiterResponse.Dropped:
                 return await rejection.DescribeDroppedAsync(request, HasQueued, cancellationToken);
             case WaiterResponse.TooManyWaiters:
@@ -251,12 +249,7 @@ internal sealed class Acquisition(
             return WaiterEvent.Granted;
         }
 
-        return change.Before.WaiterOf(request.Node) switch
-        {
-            null => WaiterEvent.Dropped,
-            var own when change.Before.HasRunFor(own) => WaiterEvent.AlreadyRan,
-            _ => WaiterEvent.Completed,
-        };
+        return change.Before.WaiterOf(request.Node) is null ? WaiterEvent.Dropped : WaiterEvent.Completed;
     }
 
     private async Task<WaiterEvent> SuspendAsync()
@@ -383,7 +376,6 @@ internal sealed class Acquisition(
         {
             _ when cancellationToken.IsCancellationRequested => WaiterEvent.Disconnected,
             { Lease: not null } => WaiterEvent.Granted,
-            { AfterRun: not null } => WaiterEvent.AlreadyRan,
             _ when lifetime.Draining.IsCancellationRequested => WaiterEvent.Draining,
             _ when _waiter.TryTake(WaiterNotification.LivenessChanged) => WaiterEvent.LivenessChanged,
             { IsDropped: true } => WaiterEvent.Dropped,

@@ -31,11 +31,6 @@ internal static class Admission
         }
 
         Waiter newcomer = request.ToWaiter(session);
-        if (HasAlreadyRun(document, newcomer))
-        {
-            return (WaiterEvent.AlreadyRan, document);
-        }
-
         next = next.Enter(newcomer).Advance();
         if (next.HolderOf(request.Node) is not null)
         {
@@ -70,17 +65,6 @@ internal static class Admission
         return (WaiterEvent.Rejected, document.Drop(other => IsSameRequest(newcomer, other)));
     }
 
-    /// <summary>
-    /// Whether a request with a minimum hold time comes too late: the hold of a completed run is not over, or a run has completed while an
-    /// earlier attempt of this request was waiting.
-    /// </summary>
-    private static bool HasAlreadyRun(LeaseDocument document, Waiter newcomer) =>
-        newcomer.Lease.MinHoldMs > 0
-        && (
-            Array.Exists(document.Holders, holder => holder is { IsDelay: true, MinHoldMs: > 0 })
-            || (document.OriginalOf(newcomer) is { } original && document.HasRunFor(original))
-        );
-
     /// <summary>Whether the request is granted its lease once the <see cref="LeaseDocument.UnsavedPauses"/> are stored.</summary>
     private static bool IsNextAfterPauses(LeaseDocument document, string node) =>
         document.UnsavedPauses is { } unsaved
@@ -95,12 +79,6 @@ internal static class Admission
         if (document.WaiterOf(node) is not { Key: not null } own)
         {
             return document.Leave(node);
-        }
-
-        if (document.HasRunFor(own))
-        {
-            // The waiter can no longer be granted the lease, and its entry is kept for a retry.
-            return document;
         }
 
         HashSet<string> attempts =

@@ -50,7 +50,6 @@ internal sealed class BlockerTracker(
     {
         LeaseResource resource = request.Resource;
         LeaseDocument document = await leaseStore.ReadAsync(resource, CancellationToken.None);
-        localWaiters.ReportRun(document);
         if (document.Pages is not null || (document.WaiterOf(request.Node) is null && document.HolderOf(request.Node) is null))
         {
             // No instance reports a queue or a page that was deleted directly in ZooKeeper, and a write that drops thousands of waiters

@@ -53,14 +53,6 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
         return new AcquireResult.Held(await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken));
     }
 
-    /// <summary>Responds to a request whose job has already run.</summary>
-    internal async Task<AcquireResult> DescribeRunAsync(LeaseRequest request, LeaseDocument seen, CancellationToken cancellationToken)
-    {
-        LockState state = await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken);
-        TimeSpan restOfHold = state.LastOwner is null ? TimeSpan.Zero : state.Closed!.Value;
-        return new AcquireResult.AlreadyRan(seen.LastRun!.Owner, seen.LastRun.Token, restOfHold);
-    }
-
     /// <summary>Returns why the semaphore could never satisfy the request, or null if it could.</summary>
     private static AcquireResult.LimitConflict? LimitConflict(LeaseRequest request, LeaseDocument seen, bool hasQueued)
     {

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>Notifies this instance's waiters when another instance grants them a lease, drops them or completes their job.</summary>
+/// <summary>Notifies this instance's waiters when another instance grants them a lease or drops them.</summary>
 /// <remarks>
 /// <para>
 /// The other instance's transaction creates and deletes <c>granted/&lt;lease&gt;</c>. Nothing is stored, but every instance's recursive
@@ -99,9 +99,6 @@ internal sealed class RemoteGrantWatcher(
             LeaseDocument document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop)
                 ?? LeaseDocument.Empty;
             waiter.NotifyFrom(document);
-
-            // A write notifies only a limited number of waiters.
-            localWaiters.ReportRun(document);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {

@@ -44,7 +44,6 @@ internal static class WaiterStateMachine
             (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Task: WaiterTask.TrackHolders),
             (WaiterState.Joining, WaiterEvent.Contended) => new(WaiterState.Joining),
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
-            (WaiterState.Joining, WaiterEvent.AlreadyRan) => new(WaiterState.Done, WaiterResponse.AlreadyRan),
             (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
             (WaiterState.Joining, WaiterEvent.NotApplied) => new(WaiterState.Done, WaiterResponse.Failure),
             (WaiterState.Joining, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
@@ -61,12 +60,6 @@ internal static class WaiterStateMachine
             (WaiterState.Withdrawing, WaiterEvent.Granted) => new(WaiterState.Delivering),
             (WaiterState.Withdrawing, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Rejected),
             (WaiterState.Withdrawing, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
-
-            // If the response is lost, a retry must not run the job again. So the waiter's entry is kept for it.
-            (WaiterState.Queued or WaiterState.Withdrawing, WaiterEvent.AlreadyRan) => new(
-                isRetryable ? WaiterState.AwaitingRetry : WaiterState.GivingBack,
-                WaiterResponse.AlreadyRan
-            ),
 
             (WaiterState.Suspending, WaiterEvent.Granted) => new(WaiterState.Delivering),
             (WaiterState.Suspending, WaiterEvent.Completed) => new(
@@ -154,9 +147,6 @@ internal enum WaiterEvent
     /// <summary>The resource is not available and the client does not wait, or the semaphore can never satisfy the request.</summary>
     Rejected,
 
-    /// <summary>Another client has run the job (<see cref="CompletedRun"/>).</summary>
-    AlreadyRan,
-
     /// <summary>A queue has reached <see cref="LeaseDocument.MaxWaiters"/> or <see cref="LeaseDocument.MaxBytes"/>.</summary>
     TooManyWaiters,
 
@@ -210,7 +200,6 @@ internal enum WaiterResponse
     None,
     Granted,
     Rejected,
-    AlreadyRan,
     Dropped,
     TooManyWaiters,
     Draining,

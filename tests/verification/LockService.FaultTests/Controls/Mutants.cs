@@ -110,10 +110,10 @@ internal static class Mutants
         },
         new()
         {
-            Name = "minimum-hold-ignored",
-            Guard = "A released lock stays unavailable until its minimum hold time has elapsed.",
+            Name = "counter-expires-at-once",
+            Guard = "A counter lasts for its TTL, so that it can record that a job is done.",
             Checker = "jobs",
-            Edits = [new(Recipes + "Leases/Termination/LeaseTerminator.cs", "return age < holder.MinHoldMs ?", "return age < 0 ?")],
+            Edits = [new(Recipes + "Counters/StoredCounter.cs", "=> now >= ExpiresAt;", "=> ExpiresAt is not null;")],
         },
     ];
 

@@ -10,9 +10,9 @@ namespace LockService.FaultTests.Workloads;
 
 /// <summary>
 /// Simulates three machines that run the same cron jobs with <c>lockctl run --once-per</c>, which must run each job on only one of them per
-/// period. The machines' wall clocks are 30 s apart. For the jobs with a long period, their attempts are 30 s apart too, so the job has
-/// already finished when the next machine tries it, and that machine must still skip it. Some <c>lockctl</c> processes are killed at random
-/// moments.
+/// period. The machines' wall clocks differ, and each machine starts a job by its own clock. With a small difference the machines stand by
+/// for each other; with a large one, the job has finished when the next machine tries it. Some jobs fail, and some <c>lockctl</c> processes
+/// are killed at random moments.
 /// </summary>
 internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start, int seed) : IWorkload
 {
@@ -24,34 +24,20 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     /// libfaketime.
     /// </summary>
     private const string Job = """
-        note() { read -r now rest < /proc/uptime; echo "$caller $now $1" >> "$0"; }
+        note() { read -r now rest < /proc/uptime; echo "$caller $now $1 $LOCKSERVICE_PERIOD" >> "$0"; }
         caller=$1
         for step in $2; do note working; sleep 0.1; done
-        note done
+        [ "$3" = succeed ] && note done
         """;
 
-    /// <summary>
-    /// After a job has run, its lock stays unavailable for a minimum hold time, so that the job does not run twice in one period. This is
-    /// how much too early the lock may become available again after faults.
-    /// </summary>
+    /// <summary>How much too early the counter that records a success may expire after faults.</summary>
     private static readonly TimeSpan s_early = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>
-    /// How much too late a job's lock may become available again after its minimum hold time, because of instance crashes. Time in which
-    /// ZooKeeper was unresponsive is allowed in addition.
-    /// </summary>
-    private static readonly TimeSpan s_late = TimeSpan.FromMinutes(3);
-
-    private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(30);
-
-    /// <summary>
-    /// Each job's period, and the time between the machines' attempts to run it. The jobs with a short period are attempted almost
-    /// simultaneously.
-    /// </summary>
+    /// <summary>Each job's period, and the difference between one machine's clock and the next.</summary>
     private static readonly (TimeSpan Period, TimeSpan Apart)[] s_jobs =
     [
         .. Enumerable.Repeat((TimeSpan.FromSeconds(40), TimeSpan.FromSeconds(1)), 2),
-        .. Enumerable.Repeat((TimeSpan.FromMinutes(4), s_apart), 2),
+        .. Enumerable.Repeat((TimeSpan.FromMinutes(4), TimeSpan.FromSeconds(30)), 2),
     ];
 
     private readonly ServiceCaller _looks = new([.. cluster.Instances.Select(instance => instance.Http)]);
@@ -95,11 +81,7 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     public Task<bool> HasSettledAsync() => LockFaultWorkload.AreFreeAsync(_looks, s_jobs.Select((_, number) => NameOf(number)));
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [
-            JobChecker.Check([.. _callers.Select(process => WithWork(process.Id, process.Caller))], s_early, (from, to) =>
-                s_late + LeaseAllowance.Silent(faults.Silences, from, to)
-            ),
-        ];
+        [JobChecker.Check([.. _callers.Select(process => WithWork(process.Id, process.Caller))], s_early)];
 
     private static string NameOf(int job) => string.Create(CultureInfo.InvariantCulture, $"job-{job}");
 
@@ -107,13 +89,13 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         string job,
         TimeSpan period,
         int machine,
-        TimeSpan after,
+        TimeSpan clockLag,
         string notes,
         Random random,
         CancellationToken stop
     )
     {
-        for (TimeSpan next = Now + after; ; next += period)
+        for (TimeSpan next = Now + clockLag; ; next += period)
         {
             TimeSpan pause = next + Nemesis.Between(random, 0, 1) - Now;
             await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, TimeProvider.System, stop)
@@ -123,42 +105,49 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
                 return;
             }
 
-            _callers.Enqueue(await TryAsync(job, period, machine, notes, random));
+            _callers.Enqueue(await TryAsync(job, period, machine, clockLag, notes, random));
         }
     }
 
-    private async Task<(string Id, JobCaller Caller)> TryAsync(string job, TimeSpan period, int machine, string notes, Random random)
+    private async Task<(string Id, JobCaller Caller)> TryAsync(
+        string job,
+        TimeSpan period,
+        int machine,
+        TimeSpan clockLag,
+        string notes,
+        Random random
+    )
     {
         string id = Guid.NewGuid().ToString("N");
         string steps = string.Join(' ', Enumerable.Range(0, random.Next(1, 20)));
+        string ending = random.Next(5) == 0 ? "fail" : "succeed";
         TimeSpan untilKilled = random.Next(4) == 0 ? Nemesis.Between(random, 0.2, 4) : Timeout.InfiniteTimeSpan;
         TimeSpan invoked = Now;
         await using Lockctl lockctl = Lockctl.Start(
             new Uri($"http://127.0.0.1:{cluster.Instances[machine].Front.Port}"),
-            WallClock.OffBy((1 - machine) * s_apart),
-            ["run", job, "--once-per", $"{period.TotalSeconds}s", "--ttl", "12s", "--", "sh", "-c", Job, notes, id, steps]
+            WallClock.OffBy(-clockLag),
+            ["run", job, "--once-per", $"{period.TotalSeconds}s", "--ttl", "12s", "--", "sh", "-c", Job, notes, id, steps, ending]
         );
-        Task<int> ending = lockctl.EndAsync();
-        if (await Task.WhenAny(ending, Task.Delay(untilKilled, TimeProvider.System)) != ending)
+        Task<int> exit = lockctl.EndAsync();
+        if (await Task.WhenAny(exit, Task.Delay(untilKilled, TimeProvider.System)) != exit)
         {
             await lockctl.SignalAsync("KILL");
         }
 
-        int exitCode = await ending;
+        int exitCode = await exit;
         WallClock.CleanUp(lockctl.Id);
-        string said = exitCode == Killed ? "" : await lockctl.Errors;
+        Match skipped = AlreadyDone().Match(exitCode == Killed ? "" : await lockctl.Errors);
         return (
             id,
             new JobCaller
             {
                 Job = job,
-                Name = $"{Environment.MachineName}:{lockctl.Id}",
                 Invoked = invoked,
                 Ended = Now,
-                Closed = period * 0.9,
+                Remembered = 2 * period,
                 ExitCode = exitCode == Killed ? null : exitCode,
-                IsUntold = said.Contains("could not be released", StringComparison.Ordinal),
-                RunBy = RunBy().Match(said) is { Success: true } match ? match.Groups["name"].Value : null,
+                IsSkipped = skipped.Success,
+                Period = skipped.Success ? skipped.Groups["period"].Value : null,
             }
         );
     }
@@ -172,12 +161,13 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
             {
                 Work = (Uptime(notes[0][1]) - _sinceBoot, Uptime(notes[^1][1]) - _sinceBoot),
                 IsDone = notes[^1][2] == "done",
+                Period = notes[0][3],
             };
     }
 
     /// <summary>Parses an uptime in the format of <c>/proc/uptime</c>.</summary>
     private static TimeSpan Uptime(string text) => TimeSpan.FromSeconds(double.Parse(text.Split(' ')[0], CultureInfo.InvariantCulture));
 
-    [GeneratedRegex(@" was run by (?<name>\S+)\.$", RegexOptions.Multiline)]
-    private static partial Regex RunBy();
+    [GeneratedRegex(@" is already done for (?<period>\S+)\.$", RegexOptions.Multiline)]
+    private static partial Regex AlreadyDone();
 }

@@ -11,7 +11,7 @@ internal sealed record RunOptions
                                [--until violation]            or until the first violation,
                                [--workers N]                  in N processes instead of one per processor
         LockService.Simulation --seed S [--journal FILE]      replay one seed and write its journal
-        Both accept [--workload KIND] to run only one workload: locks, jobs, elections, semaphores, groups, counters, queues, configuration,
+        Both accept [--workload KIND] to run only one workload: locks, lockDelays, elections, semaphores, groups, counters, queues, configuration,
                                expiringCounters, rateLimits, once, transfers, results or mixedQueues
         """;
 

@@ -6,11 +6,7 @@ using LockService.Recipes.Semaphores;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>A lease on a lock, on the leadership of an election, or on semaphore permits.</summary>
-internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited)
-{
-    /// <summary>The owner that has already run the job. If it is set, there is no lease, and the token is that of the owner's run.</summary>
-    internal string? RanBy { get; init; }
-}
+internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited);
 
 /// <summary>The resource that a client requests. Subclasses adapt locks, elections and semaphores to one interface.</summary>
 /// <param name="Name">The resource's name.</param>
@@ -19,14 +15,6 @@ internal abstract record Prize(string Name, bool Shared)
 {
     /// <summary>How long the resource stays unavailable after the lease expires.</summary>
     internal TimeSpan LockDelay { get; init; }
-
-    /// <summary>
-    /// The minimum time, counted from the grant, for which the resource stays unavailable even if it is released earlier.
-    /// </summary>
-    internal TimeSpan MinHold { get; init; }
-
-    /// <summary>Whether the release cancels the minimum hold time.</summary>
-    internal bool Reopens { get; init; }
 
     /// <summary>The number of semaphore permits, or 0 for other resources.</summary>
     internal int Permits { get; init; }
@@ -57,7 +45,6 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
                 $"A rejection shows a holder of {Name} without a fencing token."
             ),
             AcquireResult.Held => null,
-            AcquireResult.AlreadyRan run => new Lease("", run.FencingToken, default, default) { RanBy = run.Owner },
             _ => Ended,
         };
 
@@ -81,8 +68,7 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
         return await service.Locks.AcquireAsync(Name, again, aborted) is AcquireResult.Granted(var back) ? Of(back) : null;
     }
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) =>
-        service.Locks.ReleaseAsync(Name, leaseId, reopens: Reopens);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Locks.ReleaseAsync(Name, leaseId);
 }
 
 internal sealed record Lead(string Name) : Prize(Name, false)

@@ -40,8 +40,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Ttl = ttl,
             Wait = wait,
             Permits = prize.Permits,
-            MinHold = prize.MinHold,
-            Reopens = prize.Reopens,
         };
         TimeSpan? hungUp = null;
         using var hangUp = new CancellationTokenSource();
@@ -204,7 +202,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Wait = wanted.Wait,
             Owner = wanted.Owner,
             LockDelay = prize.LockDelay,
-            MinHold = prize.MinHold,
             Key = isKeyed ? Caller.Key("acquire", wanted.Owner) : null,
         };
         return cluster.Caller.AskAsync(
@@ -213,7 +210,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
                 await prize.AcquireAsync(service, options, aborted) switch
                 {
                     null => new Answer<Lease>(Answer<Lease>.Held),
-                    { RanBy: not null } run => new Answer<Lease>(Answer<Lease>.Held, run),
                     { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
                     var lease => new Answer<Lease>(Answer<Lease>.Ok, lease),
                 },
@@ -262,13 +258,8 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Status = answer.Status,
             Outcome = answer.Outcome,
             Wait = wanted.Wait * certain,
-            MinHold = wanted.MinHold * certain,
         };
-        if (answer.Value is { RanBy: { } owner } run)
-        {
-            told = told with { RanBy = (owner, run.Token) };
-        }
-        else if (answer.Value is { } lease)
+        if (answer.Value is { } lease)
         {
             told = told with { LeaseId = lease.Id, Token = lease.Token, Ttl = lease.Ttl * certain, Waited = lease.Waited * certain };
         }

@@ -21,12 +21,6 @@ internal sealed class LeaseFeatures(Random random)
     /// <summary>Whether most clients wait for as long as the service allows, so that a waiter that is never served stands out.</summary>
     internal bool LongWaits { get; } = random.Next(2) == 0;
 
-    /// <summary>Whether some requests have a lock delay. Only for <see cref="LeaseKind.Jobs"/>.</summary>
-    internal bool LockDelays { get; } = random.Next(2) == 0;
-
-    /// <summary>The percentage of requests that have a minimum hold time. Only for <see cref="LeaseKind.Jobs"/>.</summary>
-    internal int MinHoldPercent { get; } = random.GetItems([0, 25, 50, 100], 1)[0];
-
     /// <summary>Whether some leaders proclaim a value and then their earlier value again. Only for <see cref="LeaseKind.Lead"/>.</summary>
     internal bool Proclamations { get; } = random.Next(2) == 0;
 

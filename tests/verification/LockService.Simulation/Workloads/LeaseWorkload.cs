@@ -49,7 +49,7 @@ internal sealed class LeaseWorkload : IWorkload
     public async Task RunAsync()
     {
         await (_setter?.BeginAsync() ?? Task.CompletedTask);
-        Task looking = _kind == LeaseKind.Jobs ? Task.CompletedTask : _setter?.RunAsync(() => _isOver) ?? LookAsync();
+        Task looking = _kind == LeaseKind.LockDelays ? Task.CompletedTask : _setter?.RunAsync(() => _isOver) ?? LookAsync();
         await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(3, 25))));
         _isOver = true;
         await looking;
@@ -111,14 +111,6 @@ internal sealed class LeaseWorkload : IWorkload
             yield return LockLogChecker.Check(LogOf(folder), $"{_cluster.Options.Root}/{folder}", _history);
         }
 
-        if (_kind == LeaseKind.Jobs)
-        {
-            // Minimum hold times are measured on the clock that all instances share. The 300 ms tolerance covers clock drift, and the fact
-            // that the instances' estimates of that clock differ after faults.
-            yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300), FindLateDeliveries());
-            yield return RunChecker.Check(LogOf("locks"), $"{_cluster.Options.Root}/locks", _history);
-        }
-
         if (_kind == LeaseKind.Locks)
         {
             yield return FifoChecker.Check(
@@ -127,27 +119,6 @@ internal sealed class LeaseWorkload : IWorkload
                 LockLogChecker.Orphans(LogOf("locks"), $"{_cluster.Options.Root}/locks")
             );
         }
-    }
-
-    /// <summary>
-    /// Returns a predicate that tells whether the service itself renewed a lease before it returned the grant. The service does that when a
-    /// grant reaches the waiter late. Such a renewal shows in the transaction log: the lease's znode has more writes than its creation and
-    /// the client's own renewals account for.
-    /// </summary>
-    private Func<LockOperation, bool> FindLateDeliveries()
-    {
-        string locks = $"{_cluster.Options.Root}/locks/";
-        ILookup<string, long> writes = LogOf("locks")
-            .SelectMany(
-                transaction =>
-                    transaction.Changes.Where(change => change.Data is not null && change.Path.StartsWith(locks, StringComparison.Ordinal)),
-                (transaction, change) => (transaction.Zxid, change.Path)
-            )
-            .ToLookup(write => write.Path[(write.Path.LastIndexOf('/') + 1)..], write => write.Zxid);
-        ILookup<string, LockOperation> renewals = _history
-            .Operations.Where(operation => operation is { Call: LockCall.Renew, Outcome: CallOutcome.Done })
-            .ToLookup(operation => operation.LeaseId);
-        return grant => writes[grant.LeaseId.Split('.', '~')[0]].Distinct().Count() > 1 + renewals[grant.LeaseId].Count();
     }
 
     /// <summary>
@@ -209,13 +180,8 @@ internal sealed class LeaseWorkload : IWorkload
             default:
                 return new NamedLock(name, _random.Next(10) < 3)
                 {
-                    Reopens = _kind == LeaseKind.Jobs && _random.Next(4) == 0,
                     IsReacquired = _random.Next(3) == 0,
-                    LockDelay = _kind == LeaseKind.Jobs && _features.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
-                    MinHold =
-                        _kind == LeaseKind.Jobs && _random.Next(100) < _features.MinHoldPercent
-                            ? Between(1, _random.Next(2) == 0 ? 20 : 6_000)
-                            : TimeSpan.Zero,
+                    LockDelay = _kind == LeaseKind.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
                 };
         }
     }
@@ -267,7 +233,7 @@ internal sealed class LeaseWorkload : IWorkload
                 await Task.Delay(last > TimeSpan.Zero ? last : TimeSpan.Zero, _cluster.Outside.Clock);
                 await _client.RenewAsync(held);
                 break;
-            case 4 when _kind is LeaseKind.Locks or LeaseKind.Jobs:
+            case 4 when _kind is LeaseKind.Locks or LeaseKind.LockDelays:
                 await _client.VerifyAsync(held);
                 break;
             case 5:
@@ -316,8 +282,8 @@ internal enum LeaseKind
     /// <summary>Plain locks.</summary>
     Locks,
 
-    /// <summary>Locks with lock delays and minimum hold times.</summary>
-    Jobs,
+    /// <summary>Locks with lock delays.</summary>
+    LockDelays,
 
     /// <summary>Leadership of an election.</summary>
     Lead,

@@ -5,8 +5,8 @@ internal enum WorkloadKind
 {
     Locks,
 
-    /// <summary>Locks with lock delays and minimum hold times.</summary>
-    Jobs,
+    /// <summary>Locks with lock delays.</summary>
+    LockDelays,
 
     Elections,
 

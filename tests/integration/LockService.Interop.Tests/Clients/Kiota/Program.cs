@@ -20,7 +20,7 @@ Console.WriteLine(verified.Valid == true ? "the token is valid" : "the token is 
 await service.V1.Locks[name].DeleteAsync();
 await PrintRejectionAsync(() => service.V1.Locks[name].Renew.PostAsync(new RenewRequest { LeaseId = lease.LeaseId }));
 lease = (await service.V1.Locks[name].Acquire.PostAsync(new AcquireRequest()))!;
-await service.V1.Locks[name].Release.PostAsync(new ReleaseLockRequest { LeaseId = lease.LeaseId });
+await service.V1.Locks[name].Release.PostAsync(new ReleaseRequest { LeaseId = lease.LeaseId });
 LockReply released = (await service.V1.Locks[name].GetAsync())!;
 Console.WriteLine($"released: {released.Holders!.Count} holders");
 

@@ -22,7 +22,7 @@ await PrintRejectionAsync(() =>
     service.RenewLockAsync(name, idempotency_Key: NewKey(), body: new RenewRequest { LeaseId = lease.LeaseId })
 );
 lease = await service.AcquireLockAsync(name, idempotency_Key: NewKey(), body: new AcquireRequest());
-await service.ReleaseLockAsync(name, idempotency_Key: NewKey(), body: new ReleaseLockRequest { LeaseId = lease.LeaseId });
+await service.ReleaseLockAsync(name, idempotency_Key: NewKey(), body: new ReleaseRequest { LeaseId = lease.LeaseId });
 LockReply released = await service.GetLockAsync(name);
 Console.WriteLine($"released: {released.Holders.Count} holders");
 
