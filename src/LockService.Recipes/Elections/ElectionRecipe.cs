@@ -227,7 +227,7 @@ internal sealed class ElectionRecipe(
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
             lease is null
                 ? null
-                : await renewer.RenewWithQueueChangeAsync(
+                : await renewer.RenewWithDocumentChangeAsync(
                     lease,
                     terms.WithRecord(record, lease),
                     document => document with { Value = asked.Value },

@@ -30,7 +30,7 @@ public sealed record AcquireOptions
     /// </summary>
     public string? LeaseId { get; init; }
 
-    /// <summary>How long to wait in the queue. Default zero, range 0 to 10 min.</summary>
+    /// <summary>How long to wait for the lease. Default zero, range 0 to 10 min.</summary>
     public TimeSpan Wait { get; init; }
 
     /// <summary>
@@ -71,8 +71,8 @@ public sealed record AcquireOptions
     internal int? Limit { get; init; }
 
     /// <summary>
-    /// Tells a cancelled acquire whether its client might still retry. If so, and the request has an idempotency key, the queue position or
-    /// lease is kept for the retry. The callback returns true if the client gets a final response in another way and will not retry, for
+    /// Tells a cancelled acquire whether its client might still retry. If so, and the request has an idempotency key, the waiter's position
+    /// or lease is kept for the retry. The callback returns true if the client gets a final response in another way and will not retry, for
     /// example when <c>OnceRecipe</c> cancels the acquire because the value has been published. Null is the same as returning false.
     /// </summary>
     internal Func<bool>? IsAnswered { get; init; }

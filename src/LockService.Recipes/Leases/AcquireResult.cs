@@ -9,7 +9,7 @@ public abstract record AcquireResult
     /// <param name="Grant">The lease.</param>
     public sealed record Granted(LockGrant Grant) : AcquireResult;
 
-    /// <summary>The lock did not become free in time. The caller has left its queue.</summary>
+    /// <summary>The lock did not become free in time. The caller is no longer a waiter.</summary>
     /// <param name="State">The holders, and how many clients wait.</param>
     public sealed record Held(LockState State) : AcquireResult
     {

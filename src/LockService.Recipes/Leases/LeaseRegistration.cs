@@ -62,10 +62,10 @@ internal static class LeaseRegistration
         services.AddSingleton<Func<LeaseKind, ILeaseTerminator>>(provider =>
             kind => provider.GetRequiredKeyedService<ILeaseTerminator>(kind.Name)
         );
-        foreach (LeaseKind kind in LeaseKind.Queued)
+        foreach (LeaseKind kind in LeaseKind.WithWaiters)
         {
             services.AddKeyedSingleton<ILeaseTerminator>(kind.Name, (provider, _) => provider.GetRequiredService<LeaseTerminator>());
-            services.AddSingleton<ILeaseScanner>(provider => ActivatorUtilities.CreateInstance<QueueScanner>(provider, kind));
+            services.AddSingleton<ILeaseScanner>(provider => ActivatorUtilities.CreateInstance<DocumentScanner>(provider, kind));
         }
 
         // Lazy breaks a dependency cycle: the LeaseStore needs the expiry tracking for each lease that it writes, and the expiry handler

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases;
 public sealed record LeasedResource(string Kind, string Name)
 {
     /// <summary>The kinds of resource that can be force-released.</summary>
-    public static IReadOnlyList<string> RevocableKinds { get; } = [.. LeaseKind.Queued.Select(kind => kind.Folder)];
+    public static IReadOnlyList<string> RevocableKinds { get; } = [.. LeaseKind.WithWaiters.Select(kind => kind.Folder)];
 
     /// <summary>Extracts the resource from a lease id without checking that the lease exists.</summary>
     /// <returns>Null if the text is not a lease id, or is the id of a message lease, which contains no name.</returns>

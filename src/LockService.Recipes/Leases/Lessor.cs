@@ -41,9 +41,9 @@ namespace LockService.Recipes.Leases;
 /// <see cref="CoordinationException"/> the call has had no effect, and never will (<see cref="WaiterStateMachine"/>).
 /// </item>
 /// <item>
-/// <b>Retry.</b> An acquire with the same idempotency key takes over the queue position or the lease of the earlier attempt. It renews that
-/// lease, because the client counts the TTL from when it sent the retry. A renewal or release needs no key, because a lease id is never
-/// reused.
+/// <b>Retry.</b> An acquire with the same idempotency key takes over the waiter's position or the lease of the earlier attempt. It renews
+/// that lease, because the client counts the TTL from when it sent the retry. A renewal or release needs no key, because a lease id is
+/// never reused.
 /// </item>
 /// </list>
 /// </remarks>

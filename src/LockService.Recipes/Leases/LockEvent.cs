@@ -50,7 +50,7 @@ public enum LockEventType
     /// </summary>
     Resync,
 
-    /// <summary>A client has joined the queue.</summary>
+    /// <summary>A client has started to wait.</summary>
     Queued,
 
     /// <summary>A client was granted a lease.</summary>

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases;
 /// <param name="Owner">The owner from the request.</param>
 /// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
 /// <param name="Waited">
-/// The time from the request's arrival until the granting write was sent to ZooKeeper, including any wait in the queue; zero for a renewal.
+/// The time from the request's arrival until the granting write was sent to ZooKeeper, including any wait for a holder; zero for a renewal.
 /// </param>
 /// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
 /// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>

@@ -62,7 +62,7 @@ public sealed record LockHolder(
 }
 
 /// <summary>A waiter for a lock.</summary>
-/// <param name="Position">The queue position, starting at 1.</param>
+/// <param name="Position">The position among the waiters, starting at 1.</param>
 /// <param name="Owner">The waiter's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>
 /// <param name="Waiting">About how long it has been waiting.</param>

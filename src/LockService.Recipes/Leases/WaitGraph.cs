@@ -1,7 +1,7 @@
 namespace LockService.Recipes.Leases;
 
 /// <summary>The wait-for graph of all locks.</summary>
-/// <param name="Waits">The edges, ordered by lock name and then by queue position.</param>
+/// <param name="Waits">The edges, ordered by lock name and then by the waiter's position.</param>
 /// <param name="Deadlocks">
 /// Cycles of owner names, each ending with its first owner again. Of several cycles that share an owner, only one is listed.
 /// </param>
@@ -11,7 +11,7 @@ public sealed record WaitGraph(IReadOnlyList<LockWait> Waits, IReadOnlyList<IRea
 /// <summary>An edge of the wait-for graph.</summary>
 /// <param name="Lock">The lock's name.</param>
 /// <param name="Waiter">The owner that waits.</param>
-/// <param name="Blocker">The owner that holds the lock or is ahead in its queue.</param>
+/// <param name="Blocker">The owner that holds the lock or is an earlier waiter.</param>
 /// <param name="Holds">True if the blocker is a holder, false if it is a waiter.</param>
 /// <param name="Waiting">The approximate time for which the waiter has waited.</param>
 public sealed record LockWait(string Lock, string Waiter, string Blocker, bool Holds, TimeSpan Waiting);

@@ -33,7 +33,7 @@ namespace LockService.Recipes.Locks;
 /// <item>If the lease's znode does not change for one TTL, an instance that tracks it deletes it with a version check.</item>
 /// </list>
 /// <para>The commit pipelines resolve lost replies (<see cref="CommitPipelines"/>). After a session expiry, a waiter keeps its position
-/// unless another instance has removed it in the meantime. A cancelled request leaves the queue; a lease that was granted concurrently is
+/// unless another instance has removed it in the meantime. A cancelled request stops waiting; a lease that was granted concurrently is
 /// released, or kept for a retry if the request has an idempotency key. It is not guaranteed that a holder learns in time that it has lost
 /// its lease, or that waiters survive a crash of their instance.</para>
 /// <para>Source: ZooKeeper's lock and shared lock recipes, with leases in place of ephemeral znodes. Lock delays and fencing tokens
@@ -52,11 +52,11 @@ internal sealed class LockRecipe(
     /// <summary>The maximum page size of a list.</summary>
     public const int MaxPage = ListPage.MaxLimit;
 
-    /// <summary>Acquires the lock, waiting in its queue for at most <see cref="AcquireOptions.Wait"/>.</summary>
+    /// <summary>Acquires the lock, waiting for at most <see cref="AcquireOptions.Wait"/>.</summary>
     /// <param name="name">See <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">
-    /// Leaves the queue. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
+    /// Ends the wait. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
     /// </param>
     /// <exception cref="StoreUnavailableException">
     /// ZooKeeper is unavailable, or the waiter's session was lost. No lease was granted.
@@ -65,7 +65,7 @@ internal sealed class LockRecipe(
     /// A lease may have been granted. If so, it is kept for a retry with the same idempotency key, or released in the background if there
     /// is no key. Unless it is renewed, it expires after one TTL.
     /// </exception>
-    /// <exception cref="TooManyWaitersException">This instance or the lock's queue has reached its limit of waiters.</exception>
+    /// <exception cref="TooManyWaitersException">This instance or the lock has reached its limit of waiters.</exception>
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     /// <exception cref="IdempotencyMismatchException">
     /// The idempotency key was used for a different request. Nothing was changed.

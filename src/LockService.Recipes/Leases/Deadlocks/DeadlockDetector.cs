@@ -10,9 +10,9 @@ namespace LockService.Recipes.Leases.Deadlocks;
 /// A cycle is only a possible deadlock. If several threads use one owner name, the thread that waits need not be the one that holds the lock,
 /// and the service cannot always tell (<see cref="WaitEdge.WithoutOtherThreads"/>).
 /// <para>
-/// The queues are read one after another, so the graph is not a snapshot and can contain a cycle that never existed. A cycle is therefore
-/// reported only if a second read still finds all its waiters and holders. Their names are never reused, so none of them can have left and
-/// come back: they were all present at the same time, between the two reads. The class is thread-safe.
+/// The documents are read one after another, so the graph is not a snapshot and can contain a cycle that never existed. A cycle is
+/// therefore reported only if a second read still finds all its waiters and holders. Their names are never reused, so none of them can have
+/// left and come back: they were all present at the same time, between the two reads. The class is thread-safe.
 /// </para>
 /// </remarks>
 internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks contended, TimeProvider clock)
@@ -70,7 +70,7 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
         return (edges, false);
     }
 
-    /// <summary>Reads the queues again, and checks that both ends of every edge are still present.</summary>
+    /// <summary>Reads the documents again, and checks that both ends of every edge are still present.</summary>
     private async Task<bool> IsStillPresentAsync(IReadOnlyList<WaitEdge> edges, CancellationToken cancellationToken)
     {
         bool[] current = await Task.WhenAll(

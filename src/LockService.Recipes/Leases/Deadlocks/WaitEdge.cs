@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Deadlocks;
 internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, LockWait Wait)
 {
     /// <summary>
-    /// Returns the edges of one queue: from each waiter to the incompatible holders and to the waiters directly ahead of it. Edges to
+    /// Returns the edges of one lock: from each waiter to the incompatible holders and to the waiters directly ahead of it. Edges to
     /// waiters further ahead follow transitively, and would make the graph quadratic in size.
     /// </summary>
     internal static IEnumerable<WaitEdge> Of(string name, LeaseDocument document, DateTimeOffset now)
@@ -51,7 +51,7 @@ internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, Lock
     /// <summary>Leaves out the edges that would form a cycle only because several threads use the same owner name.</summary>
     /// <remarks>
     /// Two kinds of edge show that an owner has several threads. A request that waits for a lock that its own owner holds is taken for another
-    /// thread than the holder, so none of its edges continues a cycle. And a request that is queued behind another request waits only for that
+    /// thread than the holder, so none of its edges continues a cycle. And a request that is behind another request waits only for that
     /// one. If the other request's owner has more requests waiting, an edge to the owner would wrongly lead on to all of them.
     /// </remarks>
     internal static IEnumerable<WaitEdge> WithoutOtherThreads(IReadOnlyList<WaitEdge> edges)

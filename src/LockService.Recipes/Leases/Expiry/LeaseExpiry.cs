@@ -9,8 +9,8 @@ namespace LockService.Recipes.Leases.Expiry;
 
 /// <summary>
 /// Ends a lease or lock delay once the <see cref="LeaseObserver"/> has seen its TTL elapse. The expired znode can also be the
-/// <see cref="Placeholder"/> of a queue that has waiters but no holder. In that case, removes the queue's dead waiters and grants the next
-/// lease.
+/// <see cref="Placeholder"/> of a document that has waiters but no holder. In that case, removes the document's dead waiters and grants the
+/// next lease.
 /// </summary>
 internal sealed class LeaseExpiry(Func<LeaseKind, ILeaseTerminator> terminatorOf, WaiterRecovery recovery, CommitPipelines pipelines)
     : IExpiryHandler

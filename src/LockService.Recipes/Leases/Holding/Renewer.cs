@@ -16,7 +16,7 @@ namespace LockService.Recipes.Leases.Holding;
 /// <remarks>
 /// After a conflict with another renewal, <see cref="TransactionRunner"/> reads the lease and tries again. If expiry or release commits
 /// first, the znode is gone and the renewal fails. A lease that has reached its maximum hold time is not renewed, and expires normally.
-/// A renewal that raises the TTL also writes the queue (<see cref="Holder.TtlMs"/>). Each request has its
+/// A renewal that raises the TTL also writes the document (<see cref="Holder.TtlMs"/>). Each request has its
 /// own <see cref="Renewal"/> object.
 /// <para>
 /// The TTL never decreases. A renewal can be delayed and commit after a later one. If it could lower the TTL, the lease would expire while
@@ -47,9 +47,9 @@ internal sealed class Renewer(
     internal Task<LockGrant?> RenewSeenAsync(SeenLease seen, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
         RunAsync(NewRenewal(seen.Lease, terms, seen), deadline, cancellationToken);
 
-    /// <summary>Renews a lease, and changes its resource's queue in the same transaction.</summary>
+    /// <summary>Renews a lease, and changes its resource's document in the same transaction.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
-    internal Task<LockGrant?> RenewWithQueueChangeAsync(
+    internal Task<LockGrant?> RenewWithDocumentChangeAsync(
         Lease lease,
         RenewTerms terms,
         Func<LeaseDocument, LeaseDocument> change,
@@ -99,7 +99,7 @@ internal sealed class Renewer(
     private DocumentParticipant<LeaseDocument?, bool> EnlistDocument(Lease lease) =>
         leaseStore.Of(lease.Resource.Kind).Documents.Enlist(lease.Resource.Name);
 
-    /// <summary>Renews the lease, applies the change to the queue, and raises the TTL that the queue lists if necessary.</summary>
+    /// <summary>Renews the lease, applies the change to the document, and raises the TTL that the document lists if necessary.</summary>
     private async Task<LockGrant?> RunWithDocumentAsync(
         Renewal renewal,
         DocumentParticipant<LeaseDocument?, bool> document,

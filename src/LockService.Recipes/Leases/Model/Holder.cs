@@ -19,7 +19,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>
     /// The fencing token, which is the zxid of the grant. The granting write cannot know its own zxid and stores 0. A reader replaces the 0
-    /// with the mzxid of the queue's znode, and the next write to the queue stores that value.
+    /// with the mzxid of the document's znode, and the next write to the document stores that value.
     /// </summary>
     public long Token { get; init; }
 
@@ -59,7 +59,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     [JsonIgnore]
     internal bool IsPending => Token == 0 || Grant is not null || Record is not null;
 
-    /// <summary>The approximate size in the queue's znode.</summary>
+    /// <summary>The approximate size in the document's znode.</summary>
     [JsonIgnore]
     internal int Bytes => (DelayMs > 0 ? 195 : 125) + StoredJson.SizeOf(Owner);
 

@@ -11,7 +11,7 @@ namespace LockService.Recipes.Leases.Model;
 /// <remarks>
 /// <para>
 /// <see cref="Advance"/> is the only rule for who is next: a waiter is granted its lease if it is compatible with the holders and no waiter
-/// ahead of it is blocked. For example, a new reader queues behind a waiting writer although it could share the lock with the current
+/// ahead of it is blocked. For example, a new reader waits behind a waiting writer although it could share the lock with the current
 /// readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. A waiter is paused
 /// (<see cref="Waiter.IsPaused"/>) while its client is disconnected or unresponsive. Paused waiters are skipped and keep their positions.
 /// </para>
@@ -65,9 +65,9 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     public string? Value { get; init; }
 
     /// <summary>
-    /// The name of the placeholder child znode, which exists while the queue has no holder. To detect that the queue's znode was deleted
-    /// and re-created (the ABA problem), every write requires a uniquely named child to exist. That child is normally a lease's znode;
-    /// without a holder it is the placeholder.
+    /// The name of the placeholder child znode, which exists while the document has no holder. To detect that the document's znode was
+    /// deleted and re-created (the ABA problem), every write requires a uniquely named child to exist. That child is normally a lease's
+    /// znode; without a holder it is the placeholder.
     /// </summary>
     public string? Placeholder { get; init; }
 
@@ -102,8 +102,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     internal string[] Dropped { get; init; } = [];
 
     /// <summary>
-    /// Whether the stored queue still lists waiters that this instance has left out or paused because it knows that they are gone. They block
-    /// requests at other instances until a write removes them, so such a state is worth writing even if nothing else changes.
+    /// Whether the stored document still lists waiters that this instance has left out or paused because it knows that they are gone. They
+    /// block requests at other instances until a write removes them, so such a state is worth writing even if nothing else changes.
     /// </summary>
     [JsonIgnore]
     internal bool HasUnsavedRemovals { get; init; }
@@ -123,7 +123,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         && Array.Exists(Holders, holder => holder is { IsDelay: false, Permits: 0, Mode: LockMode.Exclusive })
         && Holders.Count(holder => !holder.IsDelay) > 1;
 
-    /// <summary>The used fraction of the queue's capacity, by count or by size.</summary>
+    /// <summary>The used fraction of the capacity for waiters, by count or by size.</summary>
     private double Filling => Math.Max((double)Waiters.Length / MaxWaiters, (double)Waiters.Sum(static waiter => waiter.Bytes) / MaxBytes);
 
     /// <summary>Whether the pending write can take no further grant, so that more waiters may be eligible after it.</summary>
@@ -207,8 +207,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>
-    /// Whether the newcomer may join the queue. A full queue still admits the retry of one of its waiters. The retry replaces a paused
-    /// attempt. It can also arrive before the earlier attempt is known to be disconnected, and may then fill the queue to 125 %.
+    /// Whether the newcomer may join the waiters. The retry of a waiter is admitted even at the limit. The retry replaces a paused
+    /// attempt. It can also arrive before the earlier attempt is known to be disconnected, and may then exceed the limit by 25 %.
     /// </summary>
     internal bool HasRoomFor(Waiter newcomer) =>
         OriginalOf(newcomer) switch
@@ -242,14 +242,14 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         return this with { Waiters = [.. Waiters.AsSpan(0, position), retry, .. Waiters.AsSpan(rest)] };
     }
 
-    /// <summary>Removes a waiter, if it is in the queue. Does not grant leases to the waiters behind it.</summary>
+    /// <summary>Removes a waiter, if it is listed. Does not grant leases to the waiters behind it.</summary>
     internal LeaseDocument Leave(string node)
     {
         int position = IndexOf(node);
         return position < 0 ? this : this with { Waiters = [.. Waiters.AsSpan(0, position), .. Waiters.AsSpan(position + 1)] };
     }
 
-    /// <summary>Replaces a waiter in its position. Does nothing if it is not in the queue.</summary>
+    /// <summary>Replaces a waiter in its position. Does nothing if it is not listed.</summary>
     internal LeaseDocument Update(string node, Func<Waiter, Waiter> change)
     {
         int position = IndexOf(node);

@@ -17,10 +17,10 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
     internal static readonly LeaseKind Once = new("once", "once", 'o');
 
     /// <summary>The kinds whose znodes contain a <see cref="LeaseDocument"/>.</summary>
-    internal static readonly IReadOnlyList<LeaseKind> Queued = [Lock, Election, Semaphore, Once];
+    internal static readonly IReadOnlyList<LeaseKind> WithWaiters = [Lock, Election, Semaphore, Once];
 
-    /// <summary>The members of a group do not contend, so a group has no queue. Its recipe manages their znodes.</summary>
-    internal static readonly IReadOnlyList<LeaseKind> All = [.. Queued, Group];
+    /// <summary>The members of a group do not contend, so a group has no waiters. Its recipe manages their znodes.</summary>
+    internal static readonly IReadOnlyList<LeaseKind> All = [.. WithWaiters, Group];
 
     /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>
     internal static LeaseKind? Of(char code) => All.FirstOrDefault(kind => kind.Code == code);

@@ -6,7 +6,7 @@ using LockService.Store.Requests;
 namespace LockService.Recipes.Leases.Model;
 
 /// <summary>
-/// The content of a lease's znode. A renewal normally rewrites only this znode, so it does not conflict with changes to the queue.
+/// The content of a lease's znode. A renewal normally rewrites only this znode, so it does not conflict with changes to the document.
 /// </summary>
 internal sealed record LeaseRecord : StoredRecord
 {

@@ -46,7 +46,7 @@ internal sealed record LeaseRequest
 
     internal LeaseResource Resource => Lease.Resource;
 
-    /// <summary>The name of the future lease's znode, which also identifies the waiter in the queue.</summary>
+    /// <summary>The name of the future lease's znode, which also identifies the waiter in the document.</summary>
     internal string Node => Lease.Node;
 
     internal AcquireOptions Options { get; }
@@ -73,7 +73,7 @@ internal sealed record LeaseRequest
             Template = Template with { TtlMs = Math.Min(Template.TtlMs, (long)maxTtl.TotalMilliseconds) },
         };
 
-    /// <summary>The request's entry in the queue.</summary>
+    /// <summary>The request's entry in the document.</summary>
     internal Waiter ToWaiter(string session) =>
         new()
         {

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases.Model;
 /// <summary>An entry in <see cref="LeaseDocument.Waiters"/>. It contains everything that another instance needs to grant the lease.</summary>
 internal sealed record Waiter : StoredRecord
 {
-    /// <summary>How long the queue position of a disconnected client is kept for a retry with the same idempotency key.</summary>
+    /// <summary>How long the position of a disconnected client is kept for a retry with the same idempotency key.</summary>
     internal static readonly TimeSpan RetryWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>The waiter's unique id, which becomes the name of its lease's znode.</summary>

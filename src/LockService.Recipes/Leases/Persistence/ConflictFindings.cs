@@ -13,7 +13,7 @@ internal sealed class ConflictFindings
     private const int MaxNotes = 10_000;
 
     /// <summary>
-    /// Identifies the waiters to remove from their queues. A key is either the <see cref="Waiter.Session"/> of an instance session
+    /// Identifies the waiters to remove from their documents. A key is either the <see cref="Waiter.Session"/> of an instance session
     /// that has ended, or the <see cref="Waiter.Node"/> of a waiter whose request another instance has executed. Neither name is ever
     /// reused, so an entry cannot become wrong.
     /// </summary>

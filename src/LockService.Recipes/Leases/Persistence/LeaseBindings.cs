@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
 /// The znodes that must be deleted together with a lease. These are the configuration keys that a client has bound to the lease, and the
-/// lease's contenders: its znodes in the queues of locks that are shared with Curator or kazoo clients (<see cref="IBindingReader"/>).
+/// lease's contenders: its znodes in locks that are shared with Curator or kazoo clients (<see cref="IBindingReader"/>).
 /// </summary>
 /// <remarks>
 /// Each key or contender is named by a child of the lease's znode, called its binding. ZooKeeper does not delete a znode that has children,
@@ -63,7 +63,7 @@ internal sealed class LeaseBindings(List<Binding> bindings)
     internal void AddTo(AtomicWrite write, bool hasDelay = false) => bindings.ForEach(binding => binding.AddDeletion(write, hasDelay));
 
     /// <summary>
-    /// Binds the contenders to the lock delay that follows the lease. They then stay in the Curator or kazoo queue until the delay ends, so
+    /// Binds the contenders to the lock delay that follows the lease. They then stay in the Curator or kazoo lock until the delay ends, so
     /// that those clients wait for the delay too.
     /// </summary>
     internal void PassTo(AtomicWrite write, string delay) => bindings.ForEach(binding => binding.PassTo(write, delay));

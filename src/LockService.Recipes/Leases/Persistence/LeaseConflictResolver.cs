@@ -90,7 +90,7 @@ internal sealed class LeaseConflictResolver(
     /// the first failure, so also reads the records of the other new requests. Otherwise a burst of retries would fail one write each.
     /// </summary>
     /// <remarks>
-    /// A request that is already in a stored queue is not checked: another instance may just have granted it, and the record would then be
+    /// A request that is already a stored waiter is not checked: another instance may just have granted it, and the record would then be
     /// its own. The write got past its version check, so <paramref name="before"/> shows which requests are stored.
     /// </remarks>
     private async Task DropDuplicatesAsync(LeaseDocument before, LeaseDocument after, string failed, Deadline deadline)

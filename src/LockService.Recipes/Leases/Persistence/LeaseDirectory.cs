@@ -15,8 +15,8 @@ namespace LockService.Recipes.Leases.Persistence;
 /// &lt;root&gt;/sessions/&lt;id&gt;          ephemeral; one for each session of an instance (<see cref="InstanceLiveness"/>)
 /// &lt;root&gt;/granted/&lt;lease&gt;        created and deleted in one transaction (<c>RemoteGrantWatcher</c>)
 /// </code>
-/// Invariant: a lease's znode exists exactly as long as the queue lists the lease as a holder. Only a change made directly in ZooKeeper, or a
-/// fault of ZooKeeper, can break this, and <see cref="LeaseRepair"/> restores it.
+/// Invariant: a lease's znode exists exactly as long as the document lists the lease as a holder. Only a change made directly in ZooKeeper,
+/// or a fault of ZooKeeper, can break this, and <see cref="LeaseRepair"/> restores it.
 /// </remarks>
 internal sealed class LeaseDirectory(string root, LeaseKind kind, DocumentDirectory<LeaseDocument?, bool> documents, LeasePolicy policy)
 {
@@ -33,12 +33,12 @@ internal sealed class LeaseDirectory(string root, LeaseKind kind, DocumentDirect
         }
     }
 
-    /// <summary>Reads a queue, without the waiters that are known to be dead. Linearizable.</summary>
+    /// <summary>Reads a document, without the waiters that are known to be dead. Linearizable.</summary>
     internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken) =>
         policy.Refresh((await Documents.GetAsync(name, cancellationToken)).Content) ?? LeaseDocument.Empty;
 
     /// <summary>
-    /// Loads the queue in a resource's znode, or a newer state of it. A missing or unreadable znode yields the empty queue.
+    /// Loads the document in a resource's znode, or a newer state of it. A missing or unreadable znode yields the empty document.
     /// </summary>
     internal async Task<LeaseDocument> LoadAsync(
         ZooKeeperClient client,

@@ -14,7 +14,7 @@ namespace LockService.Recipes.Leases.Persistence;
 /// and notifications for other instances (<see cref="GrantNotices"/>). After the commit it notifies the local waiters.
 /// </summary>
 /// <remarks>
-/// Invariant: every write to an existing queue checks or deletes a uniquely named child of the state that it read. A znode's version
+/// Invariant: every write to an existing document checks or deletes a uniquely named child of the state that it read. A znode's version
 /// restarts at 0 when it is re-created, so the version check alone would accept a stale write (the ABA problem).
 /// <para>The class has no state, and is thread-safe.</para>
 /// </remarks>
@@ -30,15 +30,15 @@ internal sealed class LeaseNodes(
 )
 {
     /// <summary>
-    /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop
-    /// thousands, and the rest learn of it from their instance's periodic check of the queue.
+    /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop thousands, and the rest learn
+    /// of it from their instance's periodic check of the document.
     /// </summary>
     private const int MaxNotices = 200;
 
     internal void AddTo(AtomicWrite write, string path, LeaseDocument? before, LeaseDocument? after)
     {
         LeaseDocument old = before ?? LeaseDocument.Empty;
-        // Whether the write already guards against a re-created queue znode, by creating the queue or by deleting one of its children.
+        // Whether the write already guards against a re-created document, by creating the document or by deleting one of its children.
         bool isProved = before is null;
         // Ending a lease and granting the next one must work even if the storage quota is used up, so this write is exempt by default. Only
         // new requests and new settings are checked against the quotas.
@@ -104,7 +104,7 @@ internal sealed class LeaseNodes(
         {
             Invariant.Check(
                 Array.FindAll(after.Waiters, other => other.Node == waiter.Node).Length == 1,
-                "A request waits only once in a queue."
+                "A request is listed only once among the waiters."
             );
             if (IsNewRequest(waiter, old))
             {
@@ -114,7 +114,7 @@ internal sealed class LeaseNodes(
             if (waiter.Key is { } key)
             {
                 // Fail the write if the request's idempotency record exists. An earlier attempt has then been granted the lease, and this
-                // retry would queue behind its own lease.
+                // retry would wait behind its own lease.
                 key.AddAbsenceCheck(write, options.Root);
             }
         }

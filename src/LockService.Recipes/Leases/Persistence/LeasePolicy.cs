@@ -78,8 +78,8 @@ internal sealed class LeasePolicy(
         {
             content = content with
             {
-                // Copy a new leader's value into the queue. A reader reads the queue first and the lease's znode second, and would have no
-                // value to report if the lease ended in between.
+                // Copy a new leader's value into the document. A reader reads the document first and the lease's znode second, and would
+                // have no value to report if the lease ended in between.
                 Value = content.Value ?? content.Holders[^1].Grant?.Lease.Value,
                 Holders = [.. content.Holders.Select(holder => WithGrantTimes(holder, now))],
             };
@@ -183,7 +183,7 @@ internal sealed class LeasePolicy(
         Deadline deadline
     )
     {
-        // A transaction can include a queue whose znode does not exist.
+        // A transaction can include a document whose znode does not exist.
         await conflicts.ResolveConflictAsync(path, write, rejection, before ?? LeaseDocument.Empty, after ?? LeaseDocument.Empty, deadline);
         return true;
     }

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
-/// Replaces the znodes that a queue lists but that are missing, because an operator deleted them or ZooKeeper lost them. Writes to the
-/// queue check or delete those znodes, and would fail forever without them. Thread-safe.
+/// Replaces the znodes that a document lists but that are missing, because an operator deleted them or ZooKeeper lost them. Writes to the
+/// document check or delete those znodes, and would fail forever without them. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The holder of a lost znode may still be working, so the repair must not free the resource: the lease becomes a lock delay of a
@@ -20,9 +20,9 @@ namespace LockService.Recipes.Leases.Persistence;
 /// versions, countdowns and saved times of the lost znode would apply to it (the ABA problem). Only a placeholder, whose version means
 /// nothing, keeps its name. A repair means that something else has gone wrong, so it is logged and counted.
 /// <para>
-/// Other writes detect a re-created queue by one of its children, but a repair may have none to check. A delayed repair could then overwrite
-/// a new queue with the same version, and remove its holder. A damaged queue cannot be deleted before it is repaired, so each repair
-/// checks and increments the version of the queue's directory.
+/// Other writes detect a re-created document by one of its children, but a repair may have none to check. A delayed repair could then
+/// overwrite a new document with the same version, and remove its holder. A damaged document cannot be deleted before it is repaired, so
+/// each repair checks and increments the version of the document's directory.
 /// </para>
 /// </remarks>
 internal sealed partial class LeaseRepair(
@@ -106,7 +106,7 @@ internal sealed partial class LeaseRepair(
             cancellationToken
         );
 
-        // A newer state of the queue would not match the listing. If it is still damaged, the next write or read starts another repair.
+        // A newer state of the document would not match the listing. If it is still damaged, the next write or read starts another repair.
         (NodeData? node, LeaseDocument? document) = await pages.LoadAsync(
             client,
             path,
@@ -140,9 +140,9 @@ internal sealed partial class LeaseRepair(
         }
     }
 
-    /// <param name="Directory">The parent of the queue's znode.</param>
-    /// <param name="Document">The stored queue.</param>
-    /// <param name="Stat">The queue's stat.</param>
+    /// <param name="Directory">The parent of the document's znode.</param>
+    /// <param name="Document">The stored document.</param>
+    /// <param name="Stat">The document's stat.</param>
     /// <param name="Missing">The children that were missing at that version.</param>
     private sealed record Damage(NodeData Directory, LeaseDocument Document, Stat Stat, List<MissingChild> Missing);
 

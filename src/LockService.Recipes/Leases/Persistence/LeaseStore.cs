@@ -5,14 +5,14 @@ using LockService.Store.Idempotency;
 
 namespace LockService.Recipes.Leases.Persistence;
 
-/// <summary>Holds the <see cref="LeaseDirectory"/> of each kind, and reads and changes their queues. Thread-safe.</summary>
+/// <summary>Holds the <see cref="LeaseDirectory"/> of each kind, and reads and changes their documents. Thread-safe.</summary>
 internal sealed class LeaseStore
 {
     private readonly Dictionary<string, LeaseDirectory> _byFolder = [];
 
     public LeaseStore(LeasePolicy policy, DocumentDirectories directories, CoordinationOptions options)
     {
-        foreach (LeaseKind kind in LeaseKind.Queued)
+        foreach (LeaseKind kind in LeaseKind.WithWaiters)
         {
             var documents = new DocumentKind<LeaseDocument?, bool>(
                 kind.Folder,
@@ -29,17 +29,17 @@ internal sealed class LeaseStore
         }
     }
 
-    /// <summary>Returns the directory of one of the <see cref="LeaseKind.Queued"/> kinds.</summary>
+    /// <summary>Returns the directory of one of the <see cref="LeaseKind.WithWaiters"/> kinds.</summary>
     internal LeaseDirectory Of(LeaseKind kind) => _byFolder[kind.Folder];
 
-    /// <summary>Returns the directory of a kind; null if the kind has no queues.</summary>
+    /// <summary>Returns the directory of a kind; null if the kind has no <see cref="LeaseDocument"/>.</summary>
     internal LeaseDirectory? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
 
     /// <inheritdoc cref="LeaseDirectory.ReadAsync"/>
     internal Task<LeaseDocument> ReadAsync(LeaseResource resource, CancellationToken cancellationToken) =>
         Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
 
-    /// <summary>Changes a queue, for a decision that has no outcome besides the next queue.</summary>
+    /// <summary>Changes a document, for a decision that has no outcome besides the next document.</summary>
     internal async Task<LeaseChange> ChangeAsync(
         LeaseResource resource,
         Func<LeaseDocument, LeaseDocument> decide,
@@ -47,14 +47,14 @@ internal sealed class LeaseStore
         CancellationToken withdrawal = default
     ) => (await ChangeAsync<bool>(resource, document => (true, decide(document)), deadline, withdrawal: withdrawal)).Change;
 
-    /// <summary>Changes a queue, and grants the leases that the change has unblocked in the same write.</summary>
+    /// <summary>Changes a document, and grants the leases that the change has unblocked in the same write.</summary>
     /// <param name="resource">The resource.</param>
     /// <param name="decide">
-    /// Maps the current queue to an outcome and the next queue, which is the same object if nothing changes. It runs again after every
-    /// conflict, and only its last result is written.
+    /// Maps the current document to an outcome and the next document, which is the same object if nothing changes. It runs again after
+    /// every conflict, and only its last result is written.
     /// </param>
     /// <param name="deadline">The deadline for the commit.</param>
-    /// <param name="record">The idempotency record to create if the queue changes, or null.</param>
+    /// <param name="record">The idempotency record to create if the document changes, or null.</param>
     /// <param name="endsWrite">
     /// If true, later changes are not batched into the same write. Callers that return the zxid as a version need this, so that the zxid
     /// identifies their change.
@@ -62,7 +62,7 @@ internal sealed class LeaseStore
     /// <param name="mayBeDelayed">
     /// Whether the write may wait up to 50 ms to be batched with a release instead of conflicting with it.
     /// </param>
-    /// <param name="withdrawal">Cancels the change while it is still queued.</param>
+    /// <param name="withdrawal">Cancels the change while it is still waiting for its write.</param>
     /// <returns>The last decision, which is the one that was committed.</returns>
     /// <exception cref="StoreUnavailableException">The change was not applied.</exception>
     /// <exception cref="OutcomeUnknownException">The change may have been applied.</exception>
@@ -98,13 +98,13 @@ internal sealed class LeaseStore
     }
 }
 
-/// <summary>A committed decision about a queue.</summary>
+/// <summary>A committed decision about a document.</summary>
 /// <remarks>
 /// Changes are batched, so a decision can see grants that the same write is only about to store, and that have no fencing token yet. Both
 /// states have those tokens filled in, and may be shown to a client. No write takes one of its own grants back
 /// (<c>Acquisition.GiveBackAsync</c>), so every holder in them really got its lease.
 /// </remarks>
-/// <param name="Before">The queue that the decision saw.</param>
-/// <param name="After">The queue that the decision produced. A later change in the same write may have changed it again.</param>
+/// <param name="Before">The document that the decision saw.</param>
+/// <param name="After">The document that the decision produced. A later change in the same write may have changed it again.</param>
 /// <param name="Zxid">The zxid of the write; 0 if nothing was written.</param>
 internal readonly record struct LeaseChange(LeaseDocument Before, LeaseDocument After, long Zxid);

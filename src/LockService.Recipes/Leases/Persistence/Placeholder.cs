@@ -4,12 +4,14 @@ using LockService.Store;
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
-/// The placeholder child of a queue that has no holder. Every write to a queue checks a uniquely named child to detect that the queue's
-/// znode was deleted and re-created (the ABA problem). That child is normally a lease's znode; without a holder it is the placeholder.
+/// The placeholder child of a document that has no holder. Every write to a document checks a uniquely named child to detect that the
+/// document's znode was deleted and re-created (the ABA problem). That child is normally a lease's znode; without a holder it is the
+/// placeholder.
 /// </summary>
 /// <remarks>
-/// A queue has waiters but no holder while, for example, all its waiters are paused. If their instance dies, no lease would ever expire to
-/// move the queue on. So the placeholder of a queue with waiters has a short TTL, and its expiry makes an instance remove the dead waiters.
+/// A document has waiters but no holder while, for example, all its waiters are paused. If their instance dies, no lease would ever expire
+/// to cause the next write. So the placeholder of a document with waiters has a short TTL, and its expiry makes an instance remove the dead
+/// waiters.
 /// </remarks>
 internal static class Placeholder
 {
@@ -17,7 +19,7 @@ internal static class Placeholder
     private const string Untimed = "idle-";
     private const int Digits = 16;
 
-    /// <summary>The TTL of the placeholder of a queue that has waiters.</summary>
+    /// <summary>The TTL of the placeholder of a document that has waiters.</summary>
     internal static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
 
     internal static string New(bool isTimed) => (isTimed ? Timed : Untimed) + RandomSource.Hex(Digits);

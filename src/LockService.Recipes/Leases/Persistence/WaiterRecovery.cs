@@ -7,7 +7,7 @@ using LockService.Store.Instances;
 
 namespace LockService.Recipes.Leases.Persistence;
 
-/// <summary>Removes the waiters of dead instances from a queue, and grants the leases that can be granted. Thread-safe.</summary>
+/// <summary>Removes the waiters of dead instances from a document, and grants the leases that can be granted. Thread-safe.</summary>
 /// <remarks>
 /// The client of a waiter with an idempotency key retries elsewhere after the waiter's instance has shut down, crashed or been cut
 /// off. So that waiter is only paused at first, and keeps its position for <see cref="Waiter.RetryWindow"/>.
@@ -21,7 +21,7 @@ internal sealed class WaiterRecovery(
     TimeProvider clock
 )
 {
-    /// <summary>The dead sessions whose paused waiters this instance is going to remove from a queue.</summary>
+    /// <summary>The dead sessions whose paused waiters this instance is going to remove from a document.</summary>
     private readonly ConcurrentDictionary<(string Resource, string Session), bool> _scheduled = new();
 
     internal void RecoverInBackground(LeaseResource resource) => cleanups.Run(() => RecoverAsync(resource));
@@ -30,7 +30,7 @@ internal sealed class WaiterRecovery(
     {
         Deadline deadline = pipelines.NewDeadline();
 
-        // Read the queue before the live instances. In the other order, a waiter of an instance that starts in between would look dead.
+        // Read the document before the live instances. In the other order, a waiter of an instance that starts in between would look dead.
         LeaseDocument seen = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
         HashSet<string> deadSessions = [.. seen.Waiters.Select(waiter => waiter.Session)];
         deadSessions.ExceptWith(await liveness.ListAliveAsync(deadline));
@@ -70,8 +70,8 @@ internal sealed class WaiterRecovery(
             .PauseAll(waiter => waiter.IsPaused || deadSessions.Contains(waiter.Session))
             .Advance();
 
-        // Two things need a write even if no waiter has changed: a queue without a holder gets a new placeholder with a new TTL, and empty
-        // pages are deleted.
+        // Two things need a write even if no waiter has changed: a document without a holder gets a new placeholder with a new TTL, and
+        // empty pages are deleted.
         return document is { Holders: [] } or { Pages.HasEmptyPages: true } ? next with { Placeholder = null } : next;
     }
 }

@@ -90,7 +90,7 @@ internal sealed class LeaseFeed<TEvent>(
                     when node is not null && !_known.ContainsKey(name) && LeaseRecord.Parse(node.Data) is { } record:
                     KnownLease granted = Track(name, node, record);
                     _known.Add(name, granted);
-                    // A new leader may already have changed its value by the time the queue was read. Report the grant with the initial
+                    // A new leader may already have changed its value by the time the document was read. Report the grant with the initial
                     // value first, and then the change.
                     (string? latest, granted.Value) = (granted.Value, record.Value);
                     Publish(LockEventType.Acquired, granted);
@@ -137,7 +137,9 @@ internal sealed class LeaseFeed<TEvent>(
         return PendingWarnings().Select(lease => (TimeSpan?)(lease.Left > TimeSpan.Zero ? lease.Left : TimeSpan.Zero)).Min();
     }
 
-    /// <summary>The queue with the holders whose grants were published. The queue that was read last can be ahead of the events.</summary>
+    /// <summary>
+    /// The document with the holders whose grants were published. The document that was read last can be ahead of the events.
+    /// </summary>
     private LeaseDocument PublishedDocument()
     {
         IEnumerable<Holder> leases = _document

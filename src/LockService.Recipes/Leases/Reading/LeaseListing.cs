@@ -6,7 +6,7 @@ using LockService.Store.Requests;
 
 namespace LockService.Recipes.Leases.Reading;
 
-/// <summary>Lists resources with their holders. It reads the queues of a page, and then all their leases in one batch.</summary>
+/// <summary>Lists resources with their holders. It reads the documents of a page, and then all their leases in one batch.</summary>
 internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReader, LeaseKind kind, bool withWaiters = false)
 {
     /// <summary>

@@ -45,7 +45,7 @@ internal sealed class LeaseReader(
         return await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
     }
 
-    /// <summary>Reads the leases of a queue's holders, and builds the resource's state.</summary>
+    /// <summary>Reads the leases of a document's holders, and builds the resource's state.</summary>
     internal async Task<LockState> DescribeAsync(
         LeaseResource resource,
         LeaseDocument document,
@@ -157,7 +157,7 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>
-    /// Builds the public description of a holder. <paramref name="record"/> is null if the lease has ended since the queue was read.
+    /// Builds the public description of a holder. <paramref name="record"/> is null if the lease has ended since the document was read.
     /// </summary>
     private LockHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
         new(
@@ -176,13 +176,14 @@ internal sealed class LeaseReader(
     private TimeSpan Remaining(LeaseResource resource, string node, LeaseRecord? record) =>
         record is null ? TimeSpan.Zero : observer.Remaining(resource.Child(node)) ?? record.Lease;
 
-    /// <param name="Holder">The holder's entry in the queue.</param>
-    /// <param name="Lease">Null if the lease has ended since the queue was read.</param>
+    /// <param name="Holder">The holder's entry in the document.</param>
+    /// <param name="Lease">Null if the lease has ended since the document was read.</param>
     private sealed record SeenHolder(Holder Holder, LeaseRecord? Lease);
 }
 
 /// <summary>
-/// Adds the clients that hold or wait for a resource without going through the service, if any, to the state that was built from its queue.
+/// Adds the clients that hold or wait for a resource without going through the service, if any, to the state that was built from its
+/// document.
 /// </summary>
 internal delegate Task<LockState> ExternalHolderReader(
     LeaseResource resource,

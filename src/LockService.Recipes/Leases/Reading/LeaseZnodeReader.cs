@@ -25,7 +25,7 @@ internal sealed class LeaseZnodeReader(
     internal Task<NodeData?[]> ReadLatestAsync(string[] paths, Deadline deadline) =>
         store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
 
-    /// <summary>Reads the leases that a queue lists. The result has null for each znode that is missing or unreadable.</summary>
+    /// <summary>Reads the leases that a document lists. The result has null for each znode that is missing or unreadable.</summary>
     internal async Task<LeaseRecord?[]> ReadAsync(string[] paths, CancellationToken cancellationToken)
     {
         NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);

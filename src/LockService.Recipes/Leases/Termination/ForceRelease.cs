@@ -82,9 +82,8 @@ internal sealed partial class ForceRelease(
     }
 
     /// <summary>
-    /// Returns the queue with its first <see cref="MaxAtOnce"/> leases revoked, for a caller that writes the queue in its own transaction.
-    /// It starts no lock delays, so do not use it for locks. Call <see cref="LogEndedHolders"/> after
-    /// the commit.
+    /// Returns the document with its first <see cref="MaxAtOnce"/> leases revoked, for a caller that writes the document in its own
+    /// transaction. It starts no lock delays, so do not use it for locks. Call <see cref="LogEndedHolders"/> after the commit.
     /// </summary>
     internal static LeaseDocument EndHolders(LeaseDocument document) =>
         document.Holders.Take(MaxAtOnce).Aggregate(document, (left, holder) => left.End(new LeaseEnd(holder.Node, LockEventType.Revoked)));
@@ -165,7 +164,7 @@ internal sealed partial class ForceRelease(
     /// <summary>The holders of a resource, as they were read.</summary>
     internal sealed record Targets(LeaseResource Resource, Victim[] Victims);
 
-    /// <param name="Holder">The holder's entry in the queue.</param>
+    /// <param name="Holder">The holder's entry in the document.</param>
     /// <param name="Lease">The lease's record; null if its znode no longer exists.</param>
     internal sealed record Victim(Holder Holder, LeaseRecord? Lease);
 

@@ -9,8 +9,8 @@ using LockService.Store.Instances;
 namespace LockService.Recipes.Leases.Termination;
 
 /// <summary>
-/// Ends the leases that a queue lists, whether they are released, expire or are revoked. The same transaction starts a lock delay, or else
-/// grants the next waiters.
+/// Ends the leases that a document lists, whether they are released, expire or are revoked. The same transaction starts a lock delay, or
+/// else grants the next waiters.
 /// </summary>
 internal sealed class LeaseTerminator(
     LeaseStore leaseStore,
@@ -26,7 +26,7 @@ internal sealed class LeaseTerminator(
         (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, record);
         if (end.Reason == LockEventType.Expired && change.Before.HolderOf(lease.Node) is null)
         {
-            // Usually another instance has ended the lease first. But a znode that its queue does not list would expire again and again.
+            // Usually another instance has ended the lease first. But a znode that its document does not list would expire again and again.
             var write = new AtomicWrite(lease.Resource.Path);
             (await bindings.ReadAsync(lease.Path, deadline)).AddTo(write);
             await pipelines.CommitAsync(write.Delete(lease.Path, end.Version), CancellationToken.None);
@@ -63,21 +63,21 @@ internal sealed class LeaseTerminator(
     /// <summary>Creates the participant through which a transaction requires a lease of any kind to be held.</summary>
     internal LeaseParticipant Enlist(Lease lease) => new(bindings, lease);
 
-    /// <summary>Creates the participant through which a transaction can release a lease from its queue.</summary>
-    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> queue) =>
-        new QueuedLease(findings, bindings, lease, queue);
+    /// <summary>Creates the participant through which a transaction can release a lease from its document.</summary>
+    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> resource) =>
+        new ListedLease(findings, bindings, lease, resource);
 
-    private sealed class QueuedLease(
+    private sealed class ListedLease(
         ConflictFindings findings,
         LeaseBindingsReader bindings,
         Lease lease,
-        DocumentParticipant<LeaseDocument?, bool> queue
+        DocumentParticipant<LeaseDocument?, bool> resource
     ) : LeaseParticipant(bindings, lease)
     {
         protected override void Release()
         {
             findings.SetBindings(Lease.Path, Bound);
-            queue.Apply(current =>
+            resource.Apply(current =>
             {
                 LeaseDocument document = current.Content ?? LeaseDocument.Empty;
                 return new(true, document.End(new LeaseEnd(Lease.Node)).Advance(), true);

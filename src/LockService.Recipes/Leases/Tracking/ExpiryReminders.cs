@@ -7,7 +7,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// Asks the other instances to expire an overdue lease before the other expired leases that they have queued up (their backlog), because a
+/// Asks the other instances to expire an overdue lease before the other expired leases in their backlogs, because a
 /// client of this instance is waiting for that lease to end.
 /// </summary>
 /// <remarks>

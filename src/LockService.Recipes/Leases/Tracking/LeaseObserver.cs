@@ -24,8 +24,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </list>
 /// <para>
 /// When a large client dies, its leases expire together and the backlog takes seconds to drain. Leases that a client is waiting for
-/// (<see cref="Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay
-/// them.
+/// (<see cref="Prioritize"/>) have their own batches in step 2 and their own workers in step 3, so the backlog does not delay them.
 /// </para>
 /// <para>
 /// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A

@@ -23,7 +23,9 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     /// <summary>The lease, or null until the grant is known.</summary>
     internal GrantedLease? Lease => Volatile.Read(ref _lease);
 
-    /// <summary>The request's entry as it joined the queue, with the arrival time of its first attempt; null if it has not joined.</summary>
+    /// <summary>
+    /// The request's entry as it joined the waiters, with the arrival time of its first attempt; null if it has not joined.
+    /// </summary>
     internal Waiter? Queued { get; set; }
 
     internal bool IsDropped => Has(WaiterNotification.Dropped);
@@ -41,7 +43,7 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     internal void Detach() => _isDetached = true;
 
     /// <summary>
-    /// Posts the grant. The same grant can be reported twice, by the write that made it and by a read of the queue. The first report is
+    /// Posts the grant. The same grant can be reported twice, by the write that made it and by a read of the document. The first report is
     /// kept, because it has the more accurate time.
     /// </summary>
     /// <param name="held">The lease.</param>
@@ -52,7 +54,7 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
         Signal();
     }
 
-    /// <summary>Looks up the request in a committed state of its queue, and posts what has become of it, if anything.</summary>
+    /// <summary>Looks up the request in a committed state of its document, and posts what has become of it, if anything.</summary>
     /// <param name="document">A state that is at least as recent as the write that added the waiter.</param>
     internal void NotifyFrom(LeaseDocument document)
     {
@@ -87,7 +89,9 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
 [Flags]
 internal enum WaiterNotification
 {
-    /// <summary>The waiter was removed from a queue. Unlike the other notifications, this one stays in the mailbox permanently.</summary>
+    /// <summary>
+    /// The waiter was removed from its document. Unlike the other notifications, this one stays in the mailbox permanently.
+    /// </summary>
     Dropped = 1,
     LivenessChanged = 2,
     Reconnected = 4,
@@ -111,7 +115,7 @@ internal sealed class LocalWaiters(CoordinationOptions options)
 
     internal LocalWaiter? Find(string node) => _byNode.GetValueOrDefault(node);
 
-    /// <summary>Makes the matching waiters read their queues again, because they may have missed a change.</summary>
+    /// <summary>Makes the matching waiters read their documents again, because they may have missed a change.</summary>
     internal void Resynchronize(Func<LocalWaiter, bool> matches)
     {
         foreach (LocalWaiter waiter in _byNode.Values.Where(matches))
@@ -129,7 +133,7 @@ internal sealed class LocalWaiters(CoordinationOptions options)
     }
 
     /// <summary>
-    /// Returns whether the given waiter is responsible for the periodic check of the resource's queue. The first local waiter to ask is
+    /// Returns whether the given waiter is responsible for the periodic check of the resource's document. The first local waiter to ask is
     /// responsible until it leaves. One check per resource is enough, and its cost then does not grow with the number of waiters.
     /// </summary>
     internal bool TryBecomeChecker(LocalWaiter waiter) => _checkerByResource.GetOrAdd(waiter.Request.Resource.Path, waiter) == waiter;

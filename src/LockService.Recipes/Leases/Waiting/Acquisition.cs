@@ -20,7 +20,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>One write grants the lease if the resource is free, and otherwise adds the request to its queue.</item>
+/// <item>One write grants the lease if the resource is free, and otherwise adds the request to its waiters.</item>
 /// <item>The write that ends the previous lease also grants this one, on whichever instance that write happens.</item>
 /// <item>When the wait times out, the client disconnects or the instance drains, another write removes the waiter.</item>
 /// </list>
@@ -51,13 +51,13 @@ internal sealed class Acquisition(
     private readonly LocalWaiter _waiter = new(request, pipelines.SendTimes, clock);
     private WaiterState _state = WaiterStateMachine.Initial;
 
-    /// <summary>The queue that last kept the request from its lease. A rejection describes it.</summary>
+    /// <summary>The document that last kept the request from its lease. A rejection describes it.</summary>
     private LeaseDocument _blocking = LeaseDocument.Empty;
     private Deadline _nextCheck;
     private Deadline? _retryWindowEnd;
     private ExceptionDispatchInfo? _failure;
 
-    /// <summary>Whether the request has had to wait in a queue.</summary>
+    /// <summary>Whether the request has had to wait.</summary>
     internal bool HasQueued { get; private set; }
 
     /// <summary>The znodes of the holders that last kept the request from its lease.</summary>
@@ -65,7 +65,7 @@ internal sealed class Acquisition(
 
     /// <summary>Runs the request until its response is known.</summary>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
-    /// <exception cref="TooManyWaitersException">This instance, or the resource's queue, is full.</exception>
+    /// <exception cref="TooManyWaitersException">This instance or the resource has reached its limit of waiters.</exception>
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellationToken)
     {
         using WaiterLimit.Reservation? seat = request.MayWait ? localWaiters.Limit.Reserve() : null;
@@ -104,7 +104,7 @@ internal sealed class Acquisition(
     }
 
     /// <summary>
-    /// Runs the states that follow the response, such as leaving the queue, in the background. If a write fails, the background runner
+    /// Runs the states that follow the response, such as removing the waiter, in the background. If a write fails, the background runner
     /// calls this method again, and it resumes in the same state.
     /// </summary>
     private async Task CleanUpAsync()
@@ -135,7 +135,7 @@ internal sealed class Acquisition(
                 _nextCheck = Deadline.After(s_firstCheckDelay, clock);
                 _ = blockers.TrackHoldersAsync(_waiter, _blocking);
                 break;
-            case WaiterTask.CheckQueue:
+            case WaiterTask.CheckDocument:
                 _nextCheck = Deadline.After(BlockerTracker.CheckInterval, clock);
                 _ = blockers.TrackHoldersAsync(_waiter, known: null);
                 break;
@@ -149,7 +149,7 @@ internal sealed class Acquisition(
 
         if (_state == WaiterState.Queued)
         {
-            // Each waiter has seen another version of the queue, so keeping them would take memory quadratic in its length.
+            // Each waiter has seen another version of the document, so keeping them would take memory quadratic in the number of waiters.
             _blocking = LeaseDocument.Empty;
         }
 
@@ -174,7 +174,7 @@ internal sealed class Acquisition(
         _state switch
         {
             WaiterState.Joining => new(await JoinAsync(cancellationToken)),
-            WaiterState.Queued => new(await WaitInQueueAsync(cancellationToken)),
+            WaiterState.Queued => new(await WaitForGrantAsync(cancellationToken)),
             WaiterState.Withdrawing => new(await WithdrawAsync()),
             WaiterState.Suspending => new(await SuspendAsync()),
             WaiterState.Delivering => new(WaiterEvent.Completed, await DeliverAsync(cancellationToken)),
@@ -293,7 +293,7 @@ internal sealed class Acquisition(
         return WaiterEvent.Completed;
     }
 
-    /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the queue.</summary>
+    /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the document.</summary>
     private Task<LeaseChange> PublishPauseAsync() => ChangeAsync(document => document.Pause(request.Node, _waiter.IsPaused));
 
     private async Task<WaiterEvent> AdmitAsync(string session, CancellationToken withdrawal)
@@ -314,7 +314,7 @@ internal sealed class Acquisition(
         leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
 
     /// <summary>
-    /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because that queue can show a grant
+    /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because that document can show a grant
     /// by another instance before the watch event for that grant arrives.
     /// </summary>
     private bool HasLease(LeaseDocument seen)
@@ -327,7 +327,7 @@ internal sealed class Acquisition(
         return _waiter.Lease is not null;
     }
 
-    private async Task<WaiterEvent> WaitInQueueAsync(CancellationToken cancellationToken)
+    private async Task<WaiterEvent> WaitForGrantAsync(CancellationToken cancellationToken)
     {
         WorkSlot.Release();
         using Activity? activity = Tracing.Start("wait for holder");

@@ -4,7 +4,7 @@ using LockService.Recipes.Leases.Tracking;
 namespace LockService.Recipes.Leases.Waiting;
 
 /// <summary>
-/// Decides whether an acquire request gets its lease, joins the queue or is rejected. The decision does no I/O, because it is repeated
+/// Decides whether an acquire request gets its lease, joins the waiters or is rejected. The decision does no I/O, because it is repeated
 /// after every version conflict.
 /// </summary>
 internal static class Admission
@@ -60,7 +60,7 @@ internal static class Admission
             return (WaiterEvent.Contended, document with { });
         }
 
-        // A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then leave the queue, or it could be
+        // A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then be removed, or it could be
         // granted the lease after its client was told that the resource is taken.
         return (WaiterEvent.Rejected, document.Drop(other => IsSameRequest(newcomer, other)));
     }

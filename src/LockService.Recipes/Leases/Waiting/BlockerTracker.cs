@@ -22,7 +22,7 @@ internal sealed class BlockerTracker(
     /// this instance's waiters does this.
     /// </summary>
     /// <param name="local">The request.</param>
-    /// <param name="known">The queue, or null to read it and repair what a dead instance has left behind.</param>
+    /// <param name="known">The document, or null to read it and repair what a dead instance has left behind.</param>
     internal async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
     {
         if (!localWaiters.TryBecomeChecker(local))
@@ -32,7 +32,7 @@ internal sealed class BlockerTracker(
 
         try
         {
-            IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckQueueAsync(local.Request));
+            IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckDocumentAsync(local.Request));
             await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
             foreach (string lease in leases)
             {
@@ -45,22 +45,22 @@ internal sealed class BlockerTracker(
         }
     }
 
-    /// <summary>Reads the queue, and catches up on the notifications and grants that are missing.</summary>
-    private async Task<LeaseDocument> CheckQueueAsync(LeaseRequest request)
+    /// <summary>Reads the document, and catches up on the notifications and grants that are missing.</summary>
+    private async Task<LeaseDocument> CheckDocumentAsync(LeaseRequest request)
     {
         LeaseResource resource = request.Resource;
         LeaseDocument document = await leaseStore.ReadAsync(resource, CancellationToken.None);
         if (document.Pages is not null || (document.WaiterOf(request.Node) is null && document.HolderOf(request.Node) is null))
         {
-            // No instance reports a queue or a page that was deleted directly in ZooKeeper, and a write that drops thousands of waiters
-            // notifies only some. So make the waiters that are missing read the queue again.
+            // No instance reports a document or a page that was deleted directly in ZooKeeper, and a write that drops thousands of waiters
+            // notifies only some. So make the waiters that are missing read the document again.
             HashSet<string> listed = [.. document.Waiters.Select(waiter => waiter.Node)];
             localWaiters.Resynchronize(waiter => waiter.Request.Resource.Path == resource.Path && !listed.Contains(waiter.Request.Node));
         }
 
         if (document.HasUnsavedRemovals || !ReferenceEquals(document.Advance(), document))
         {
-            // The queue has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it has
+            // The document has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it has
             // probably died, so do that from here.
             await recovery.RecoverAsync(resource);
         }

@@ -14,8 +14,8 @@ namespace LockService.Recipes.Leases.Waiting;
 /// none of the notifications that <see cref="RemoteGrantWatcher"/> waits for.
 /// </summary>
 /// <remarks>
-/// It watches the directory of each kind of lease, which a recursive delete removes after the queues in it. It also watches this instance's
-/// ephemeral znode, and replaces it if it is deleted: otherwise every later waiter of this instance would be dropped as dead.
+/// It watches the directory of each kind of lease, which a recursive delete removes after the documents in it. It also watches this
+/// instance's ephemeral znode, and replaces it if it is deleted: otherwise every later waiter of this instance would be dropped as dead.
 /// </remarks>
 internal sealed class DeletionWatcher : IAsyncDisposable
 {
@@ -66,7 +66,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
         string[] paths =
         [
             $"{InstanceLiveness.PathOf(_options.Root)}/{session}",
-            .. LeaseKind.Queued.Select(kind => LeaseResource.Parent(_options.Root, kind)),
+            .. LeaseKind.WithWaiters.Select(kind => LeaseResource.Parent(_options.Root, kind)),
         ];
         var watched = new List<Watched<Stat?>>();
         try

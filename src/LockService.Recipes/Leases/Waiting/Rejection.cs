@@ -10,16 +10,16 @@ namespace LockService.Recipes.Leases.Waiting;
 internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, StoreReader store, BatchedReads reads)
 {
     /// <summary>
-    /// Responds to a waiter that another write removed from its queue, or whose lease ended before this instance saw the grant.
+    /// Responds to a waiter that another write removed from its document, or whose lease ended before this instance saw the grant.
     /// </summary>
     /// <exception cref="StoreUnavailableException">
-    /// The waiter lost its queue position, for example through a session expiry, or its lease was force-released before this instance saw
-    /// the grant. Both leave no trace of the request in the queue, so they cannot be told apart.
+    /// The waiter lost its position, for example through a session expiry, or its lease was force-released before this instance saw
+    /// the grant. Both leave no trace of the request in the document, so they cannot be told apart.
     /// </exception>
     internal async Task<AcquireResult> DescribeDroppedAsync(LeaseRequest request, bool hasQueued, CancellationToken cancellationToken)
     {
         // The latest decision may not show why the waiter was dropped, because the change that dropped it can come later, even within the
-        // same batched write. Read the queue again to choose the right error.
+        // same batched write. Read the document again to choose the right error.
         LeaseDocument seen = await leaseStore.ReadAsync(request.Resource, cancellationToken);
 
         if (LimitConflict(request, seen, hasQueued) is { } conflict)

@@ -16,11 +16,11 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <remarks>
 /// <para>
 /// The other instance's transaction creates and deletes <c>granted/&lt;lease&gt;</c>. Nothing is stored, but every instance's recursive
-/// watch on that directory reports the name, and the waiter's instance then reads the queue. The same directory carries
+/// watch on that directory reports the name, and the waiter's instance then reads the document. The same directory carries
 /// <see cref="ExpiryReminders"/>.
 /// </para>
 /// <para>
-/// Watch events are lost while the connection is down, so each time the watch is set, all local waiters re-read their queues.
+/// Watch events are lost while the connection is down, so each time the watch is set, all local waiters re-read their documents.
 /// One background loop receives the events; the reads run concurrently.
 /// </para>
 /// </remarks>
@@ -53,7 +53,7 @@ internal sealed class RemoteGrantWatcher(
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
     /// <summary>
-    /// Reads a waiter's queue for notifications that it may have missed. If the session has changed, also points the waiter to the new
+    /// Reads a waiter's document for notifications that it may have missed. If the session has changed, also points the waiter to the new
     /// session's ephemeral znode (<see cref="Waiter.Session"/>), so that it is not removed as dead. Retries until it succeeds or the waiter
     /// has left, because nothing else would report a missed grant.
     /// </summary>
@@ -87,7 +87,7 @@ internal sealed class RemoteGrantWatcher(
     }
 
     /// <summary>
-    /// Reads the waiter's queue after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
+    /// Reads the waiter's document after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
     /// sent the event, and that server has already applied the transaction.
     /// </summary>
     private async Task ReadAfterNoticeAsync(ZooKeeperClient client, LocalWaiter waiter, CancellationToken stop)

@@ -18,7 +18,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <para>Invariants, which <c>WaiterStateMachineTests</c> checks for every order of events:</para>
 /// <list type="number">
 /// <item>The client gets exactly one response. The states that follow the response run in the background.</item>
-/// <item>No waiter is left in a queue, except that a shutdown leaves a skipped waiter for a retry (<see cref="WaiterRecovery"/>).</item>
+/// <item>No waiter is left in a document, except that a shutdown leaves a skipped waiter for a retry (<see cref="WaiterRecovery"/>).</item>
 /// <item>
 /// A granted lease is either delivered or released, never both. If the request can be retried with its idempotency key, an undelivered
 /// lease is kept instead of released, because a retry at another instance may already have returned it to the client.
@@ -54,7 +54,7 @@ internal static class WaiterStateMachine
             (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.Suspending),
             (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Task: WaiterTask.PublishLiveness),
             (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Task: WaiterTask.Resynchronize),
-            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckQueue),
+            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckDocument),
 
             // A grant that commits before the withdrawal wins, although the wait has timed out.
             (WaiterState.Withdrawing, WaiterEvent.Granted) => new(WaiterState.Delivering),
@@ -69,13 +69,13 @@ internal static class WaiterStateMachine
 
             (WaiterState.Delivering, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Granted),
 
-            // These are the states before the response. In each of them, the waiter may be in a queue or hold the lease.
+            // These are the states before the response. In each of them, the waiter may still be listed, or hold the lease.
             (<= WaiterState.Delivering, WaiterEvent.Failed) => Abandon(WaiterResponse.OutcomeUnknown, isRetryable),
             (<= WaiterState.Delivering, WaiterEvent.Disconnected) => Abandon(WaiterResponse.Cancelled, isRetryable),
 
             (WaiterState.Pausing, WaiterEvent.Completed) => new(WaiterState.AwaitingRetry),
 
-            // Dropped is the expected outcome here: the retry has arrived and has taken over this waiter's queue position.
+            // Dropped is the expected outcome here: the retry has arrived and has taken over this waiter's position.
             (WaiterState.AwaitingRetry, WaiterEvent.Dropped or WaiterEvent.Granted or WaiterEvent.TimedOut) => new(WaiterState.Leaving),
             (WaiterState.AwaitingRetry, WaiterEvent.Stopping) => new(WaiterState.Done),
             (WaiterState.AwaitingRetry, WaiterEvent.Reconnected) => new(WaiterState.AwaitingRetry, Task: WaiterTask.Resynchronize),
@@ -90,7 +90,7 @@ internal static class WaiterStateMachine
     private static WaiterTransition Leave(WaiterResponse response, bool isRetryable) =>
         new(isRetryable ? WaiterState.Leaving : WaiterState.GivingBack, response);
 
-    /// <summary>A client that gets no definite response retries, so a retryable request keeps its queue position.</summary>
+    /// <summary>A client that gets no definite response retries, so a retryable request keeps its position.</summary>
     private static WaiterTransition Abandon(WaiterResponse response, bool isRetryable) =>
         new(isRetryable ? WaiterState.Pausing : WaiterState.GivingBack, response);
 }
@@ -105,13 +105,13 @@ internal readonly record struct WaiterTransition(
 /// <summary>The operation that an acquire request is carrying out. The states up to <see cref="Delivering"/> precede the response.</summary>
 internal enum WaiterState
 {
-    /// <summary>Writing: takes the lease if it is free, and otherwise joins the queue if the client is willing to wait.</summary>
+    /// <summary>Writing: takes the lease if it is free, and otherwise joins the waiters if the client is willing to wait.</summary>
     Joining,
 
-    /// <summary>Waiting in the queue.</summary>
+    /// <summary>Waiting for the grant.</summary>
     Queued,
 
-    /// <summary>Writing: leaves the queue because the wait has timed out.</summary>
+    /// <summary>Writing: removes the waiter because the wait has timed out.</summary>
     Withdrawing,
 
     /// <summary>Writing: pauses the waiter during a drain, so that it cannot be granted a lease after a 503 response.</summary>
@@ -126,10 +126,10 @@ internal enum WaiterState
     /// <summary>Waiting up to 10 s for a retry with the same idempotency key, by a client that may not have got a response.</summary>
     AwaitingRetry,
 
-    /// <summary>Writing: leaves the queue, and keeps a granted lease for a retry.</summary>
+    /// <summary>Writing: removes the waiter, and keeps a granted lease for a retry.</summary>
     Leaving,
 
-    /// <summary>Writing: leaves the queue, and releases a granted lease.</summary>
+    /// <summary>Writing: removes the waiter, and releases a granted lease.</summary>
     GivingBack,
 
     Done,
@@ -141,13 +141,13 @@ internal enum WaiterEvent
     /// <summary>This or another instance has granted the lease.</summary>
     Granted,
 
-    /// <summary>The waiter is in the queue, and must wait.</summary>
+    /// <summary>The request has joined the waiters.</summary>
     Enqueued,
 
     /// <summary>The resource is not available and the client does not wait, or the semaphore can never satisfy the request.</summary>
     Rejected,
 
-    /// <summary>A queue has reached <see cref="LeaseDocument.MaxWaiters"/> or <see cref="LeaseDocument.MaxBytes"/>.</summary>
+    /// <summary>The waiters have reached <see cref="LeaseDocument.MaxWaiters"/> or <see cref="LeaseDocument.MaxBytes"/>.</summary>
     TooManyWaiters,
 
     /// <summary>
@@ -162,13 +162,12 @@ internal enum WaiterEvent
     /// <summary>The first write failed and certainly had no effect.</summary>
     NotApplied,
 
-    /// <summary>The operation failed. The waiter may be in a queue or hold the lease.</summary>
+    /// <summary>The operation failed. The waiter may still be listed, or hold the lease.</summary>
     Failed,
 
     /// <summary>
-    /// Another write removed the waiter from a queue: a retry with the same key replaced it, its instance was considered dead, or the
-    /// semaphore shrank. A lease that is granted and then force-released before this instance
-    /// reads the queue looks the same.
+    /// Another write removed the waiter: a retry with the same key replaced it, its instance was considered dead, or the
+    /// semaphore shrank. A lease that is granted and then force-released before this instance reads the document looks the same.
     /// </summary>
     Dropped,
 
@@ -190,7 +189,7 @@ internal enum WaiterEvent
     /// <summary>The ZooKeeper connection or session was lost and is back, so watch events may have been missed.</summary>
     Reconnected,
 
-    /// <summary>The periodic check of the queue is due.</summary>
+    /// <summary>The periodic check of the document is due.</summary>
     CheckDue,
 }
 
@@ -220,14 +219,14 @@ internal enum WaiterTask
     /// <summary>Tracks the expiry of the holders that block the waiter, in case the instance that granted their leases dies.</summary>
     TrackHolders,
 
-    /// <summary>Reads the queue again, tracks its holders, and makes any grant that a dead instance left undone.</summary>
-    CheckQueue,
+    /// <summary>Reads the document again, tracks its holders, and makes any grant that a dead instance left undone.</summary>
+    CheckDocument,
 
     /// <summary>Stores whether the waiter is paused, so that other instances skip it or stop skipping it.</summary>
     PublishLiveness,
 
     /// <summary>
-    /// Reads the queue for missed notifications, and points the waiter to the ephemeral znode of the instance's current session.
+    /// Reads the document for missed notifications, and points the waiter to the ephemeral znode of the instance's current session.
     /// </summary>
     Resynchronize,
 }

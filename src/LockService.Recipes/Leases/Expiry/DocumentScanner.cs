@@ -10,8 +10,8 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Expiry;
 
-/// <summary>Finds leases in the queues that list them, and removes the waiters of dead instances from those queues.</summary>
-internal sealed class QueueScanner(
+/// <summary>Finds leases in the documents that list them, and removes the waiters of dead instances from those documents.</summary>
+internal sealed class DocumentScanner(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
     WaiterRecovery recovery,
