@@ -61,7 +61,7 @@ internal sealed class TestInstances : IAsyncDisposable
     /// <inheritdoc cref="LockNodes.QueueIsAsync"/>
     internal Task QueueIsAsync(string name, int contenders) => Observer.QueueIsAsync(name, contenders);
 
-    internal static async Task<LockGrant> GrantedAsync(Task<AcquireResult> acquiring)
+    internal static async Task<LeaseGrant> GrantedAsync(Task<AcquireResult> acquiring)
     {
         AcquireResult result = await Eventually.CompletesAsync("the acquire completes", acquiring);
         return Assert.IsType<AcquireResult.Granted>(result).Grant;

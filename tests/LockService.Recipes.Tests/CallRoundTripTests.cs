@@ -30,7 +30,7 @@ public sealed class CallRoundTripTests
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
-            LockGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", s_waiting, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", s_waiting, default));
             var counts = new List<int>();
             for (int i = 0; i < 21; i++)
             {
@@ -61,7 +61,7 @@ public sealed class CallRoundTripTests
             {
                 TimeSpan began = site.Now;
                 AcquireOptions options = s_waiting with { Key = TestKeys.Request($"acquire-{i}") };
-                LockGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", options, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", options, default));
                 acquires.Add(RoundTripsSince(site, began));
                 began = site.Now;
                 Assert.True(await instances[1].Locks.ReleaseAsync("l", grant.LeaseId));
@@ -81,7 +81,7 @@ public sealed class CallRoundTripTests
             var counts = new List<int>();
             for (int i = 0; i < 5; i++)
             {
-                LockGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
                 Assert.True(await instances[1].Locks.ReleaseAsync($"l-{i}", grant.LeaseId));
                 TimeSpan began = site.Now;
                 await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
@@ -110,7 +110,7 @@ public sealed class CallRoundTripTests
                         while (grants.Count < 150)
                         {
                             AcquireOptions options = s_waiting with { Key = TestKeys.Request($"key-{++keys}") };
-                            LockGrant grant = await TestInstances.GrantedAsync(
+                            LeaseGrant grant = await TestInstances.GrantedAsync(
                                 instances[client % count].Locks.AcquireAsync("l", options, default)
                             );
                             grants.Add(site.Now);

@@ -16,7 +16,7 @@ public sealed class StableCoreTests
         {
             Coordination instance = site.Start(options => options with { AddServices = null });
 
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", new() { Owner = "ann" }, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", new() { Owner = "ann" }, default));
             Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("a", new() { Owner = "bob" }, default));
             Assert.NotNull(await instance.Locks.RenewAsync("a", grant.LeaseId, null, default));
             Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId));

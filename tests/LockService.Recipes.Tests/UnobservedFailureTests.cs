@@ -75,7 +75,7 @@ public sealed class UnobservedFailureTests
         // Wait for the registration, so that the injected faults hit the recipe's requests.
         await Eventually.TrueAsync("the instance is registered", async () => await instances.IsRegisteredAsync(instance));
         LockRecipe other = instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
         Task sync = proxy.DropNextReply(RequestKind.Sync);
         await instance.Locks.AcquireAsync("report", s_try, default);
@@ -84,7 +84,7 @@ public sealed class UnobservedFailureTests
         await Eventually.CompletesAsync("the faults struck", Task.WhenAll(create, sync));
         await instances.QueueIsAsync("report", 2);
         await other.ReleaseAsync("report", held.LeaseId);
-        LockGrant granted = await TestInstances.GrantedAsync(waiting);
+        LeaseGrant granted = await TestInstances.GrantedAsync(waiting);
         Task release = proxy.DropNextReply(RequestKind.Multi);
         await instance.Locks.ReleaseAsync("report", granted.LeaseId);
         await Eventually.CompletesAsync("the fault struck", release);
@@ -120,7 +120,7 @@ public sealed class UnobservedFailureTests
     private static async Task LeaveAsync(ZooKeeperFixture zooKeeper)
     {
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper, other.Chroot, storeDeadline: TimeSpan.FromSeconds(1));
         instance.Proxy.Refuse();
         instance.Proxy.Cut();

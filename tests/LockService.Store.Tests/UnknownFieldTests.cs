@@ -66,7 +66,7 @@ public sealed class UnknownFieldTests
                 Mode = LockMode.Shared,
             };
             Coordination instance = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
             string lease = $"{Lock}/{Assert.Single((await site.Observer.GetChildrenAsync(Lock))!.Names)}";
             await AddFieldAsync(site, Lock);
             await AddFieldAsync(site, lease);

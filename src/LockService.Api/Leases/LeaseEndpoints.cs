@@ -109,7 +109,7 @@ internal static class LeaseEndpoints
         CancellationToken cancellationToken
     )
     {
-        Subscription<LockEvent>? events = await locks.ListenToLeaseAsync(path.LeaseId, cancellationToken);
+        Subscription<LeaseEvent>? events = await locks.ListenToLeaseAsync(path.LeaseId, cancellationToken);
         return events is null ? new LeaseLost() : events.ToStream();
     }
 }

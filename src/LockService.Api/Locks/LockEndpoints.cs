@@ -65,7 +65,7 @@ internal static class LockEndpoints
     /// </remarks>
     private static async Task<Ok<LockListReply>> ListAsync(PageQuery query, LockRecipe locks, CancellationToken cancellationToken)
     {
-        Page<LockState> page = await query.ReadAsync(
+        Page<LeaseResourceState> page = await query.ReadAsync(
             (prefix, after, limit) => locks.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
@@ -122,7 +122,7 @@ internal static class LockEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
+        LeaseGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
@@ -158,7 +158,7 @@ internal static class LockEndpoints
     /// </remarks>
     private static async Task<Ok<LockReply>> GetAsync(NameInPath path, LockRecipe locks, CancellationToken cancellationToken)
     {
-        LockState state = await locks.GetAsync(path.Name, cancellationToken);
+        LeaseResourceState state = await locks.GetAsync(path.Name, cancellationToken);
         return TypedResults.Ok(state.ToReply());
     }
 
@@ -200,7 +200,7 @@ internal static class LockEndpoints
         CancellationToken cancellationToken
     )
     {
-        Subscription<LockEvent> events = await locks.ListenAsync(path.Name, last.Value, cancellationToken);
+        Subscription<LeaseEvent> events = await locks.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 

@@ -10,12 +10,12 @@ namespace LockService.Api.Locks;
 /// <summary>Converts lock and lease events to server-sent events.</summary>
 internal static class LockEventStream
 {
-    internal static EventStream ToStream(this Subscription<LockEvent> events) =>
+    internal static EventStream ToStream(this Subscription<LeaseEvent> events) =>
         new(events, async (most, cancellationToken) =>
             events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
         );
 
-    private static SentEvent ToSent(LockEvent change)
+    private static SentEvent ToSent(LeaseEvent change)
     {
         byte[] data = change.State is { } state
             ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<LockReply>())
@@ -24,17 +24,17 @@ internal static class LockEventStream
     }
 
     /// <summary>Returns the name of an event type in the stream.</summary>
-    internal static string NameOf(LockEventType type) =>
+    internal static string NameOf(LeaseEventType type) =>
         type switch
         {
-            LockEventType.Resync => "resync",
-            LockEventType.Queued => "queued",
-            LockEventType.Acquired => "acquired",
-            LockEventType.Renewed => "renewed",
-            LockEventType.ExpiringSoon => "expiring-soon",
-            LockEventType.Released => "released",
-            LockEventType.Expired => "expired",
-            LockEventType.Revoked => "revoked",
+            LeaseEventType.Resync => "resync",
+            LeaseEventType.Queued => "queued",
+            LeaseEventType.Acquired => "acquired",
+            LeaseEventType.Renewed => "renewed",
+            LeaseEventType.ExpiringSoon => "expiring-soon",
+            LeaseEventType.Released => "released",
+            LeaseEventType.Expired => "expired",
+            LeaseEventType.Revoked => "revoked",
             _ => throw new InvalidOperationException($"Unknown event {type}."),
         };
 }

@@ -31,14 +31,15 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
 
-    private static LockHeldProblem FieldsOf(LockState state) =>
+    private static LockHeldProblem FieldsOf(LeaseResourceState state) =>
         new() { Holders = [.. state.Holders.Select(holder => holder.ToReply())], QueueLength = state.QueueLength };
 
-    private static string DetailOf(LockState state) =>
+    private static string DetailOf(LeaseResourceState state) =>
         state.Holders switch
         {
-            [] when state.Closed is not null => $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was "
-                + "revoked. Nobody can acquire the lock until the delay has elapsed.",
+            [] when state.RemainingDelay is not null =>
+                $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was "
+                    + "revoked. Nobody can acquire the lock until the delay has elapsed.",
             [] => $"The lock '{state.Name}' has no holder at the moment, but another waiter is next in line. Retry, or set waitMs to "
                 + "wait for your turn.",
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",

@@ -15,7 +15,7 @@ internal static class LockTranslation
     internal static Recipes.Leases.LockMode ToRecipe(this Contracts.Locks.LockMode mode) =>
         mode == Contracts.Locks.LockMode.Shared ? Recipes.Leases.LockMode.Shared : Recipes.Leases.LockMode.Exclusive;
 
-    internal static LeaseReply ToReply(this LockGrant grant) =>
+    internal static LeaseReply ToReply(this LeaseGrant grant) =>
         new(
             grant.Name,
             grant.LeaseId,
@@ -28,7 +28,7 @@ internal static class LockTranslation
             grant.ExpiresAt
         );
 
-    internal static LockReply ToReply(this LockState state) =>
+    internal static LockReply ToReply(this LeaseResourceState state) =>
         new(
             state.Name,
             state.Holders.Count > 0,
@@ -36,10 +36,10 @@ internal static class LockTranslation
             [.. state.Holders.Select(ToReply)],
             [.. state.Waiters.Select(ToReply)],
             state.QueueLength,
-            state.Closed?.ToMilliseconds()
+            state.RemainingDelay?.ToMilliseconds()
         );
 
-    internal static LockListReply ToReply(this Page<LockState> page) =>
+    internal static LockListReply ToReply(this Page<LeaseResourceState> page) =>
         new(
             [
                 .. page.Items.Select(state => new ListedLockReply(
@@ -48,7 +48,7 @@ internal static class LockTranslation
                     state.Holders is [var first, ..] ? first.Mode.ToReply() : null,
                     [.. state.Holders.Select(ToReply)],
                     state.QueueLength,
-                    state.Closed?.ToMilliseconds()
+                    state.RemainingDelay?.ToMilliseconds()
                 )),
             ],
             page.Next,
@@ -63,10 +63,10 @@ internal static class LockTranslation
             graph.IsTruncated
         );
 
-    internal static LockEventReply ToReply(this LockEvent change) =>
+    internal static LockEventReply ToReply(this LeaseEvent change) =>
         new(change.Name, change.Owner, change.Mode?.ToReply(), change.FencingToken, change.Remaining?.ToMilliseconds());
 
-    internal static HolderReply ToReply(this LockHolder holder) =>
+    internal static HolderReply ToReply(this LeaseHolder holder) =>
         new(
             holder.Owner,
             holder.Mode.ToReply(),
@@ -76,6 +76,6 @@ internal static class LockTranslation
             holder.Metadata
         );
 
-    private static WaiterReply ToReply(LockWaiter waiter) =>
+    private static WaiterReply ToReply(LeaseWaiter waiter) =>
         new(waiter.Position, waiter.Owner, waiter.Mode.ToReply(), waiter.Waiting.ToMilliseconds());
 }

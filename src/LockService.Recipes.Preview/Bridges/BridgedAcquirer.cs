@@ -60,7 +60,7 @@ internal sealed class BridgedAcquirer(
     /// <summary>Waits until the granted lease is also first in the bridged lock. Releases the lease on a timeout or failure.</summary>
     private async Task<AcquireResult> ContendAsync(
         LeaseRequest request,
-        LockGrant grant,
+        LeaseGrant grant,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
     )
@@ -182,7 +182,7 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
 
     internal int VersionOf(LeaseRequest request) => observer.Known(request.Lease.Path)?.Version ?? 0;
 
-    internal Task<LockGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
+    internal Task<LeaseGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
         renewer.RenewAsync(request.Lease, terms.WithRecord(record, request.Lease), pipelines.NewDeadline(), CancellationToken.None);
 
     /// <summary>

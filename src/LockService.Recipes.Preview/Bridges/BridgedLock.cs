@@ -112,7 +112,11 @@ internal sealed class BridgedLock(
     /// <param name="state">The lock's holders and waiters within the service.</param>
     /// <param name="leases">The znode names of the holders' leases.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
-    internal async Task<LockState> DescribeAsync(LockState state, IEnumerable<string> leases, CancellationToken cancellationToken)
+    internal async Task<LeaseResourceState> DescribeAsync(
+        LeaseResourceState state,
+        IEnumerable<string> leases,
+        CancellationToken cancellationToken
+    )
     {
         Contender[] all = await ListAsync(cancellationToken);
         NodeData?[] nodes = await store.ReadAsync(
@@ -121,18 +125,18 @@ internal sealed class BridgedLock(
             cancellationToken
         );
         var leased = leases.Zip(state.Holders).ToDictionary(pair => Contender.IdOf(pair.First), pair => pair.Second);
-        List<LockHolder> holders = [];
-        List<LockHolder> waiting = [];
+        List<LeaseHolder> holders = [];
+        List<LeaseHolder> waiting = [];
         foreach ((Contender contender, NodeData? node) in all.Zip(nodes))
         {
             // A contender belongs to one of our leases, or to a bridged client if it is ephemeral. Any other contender is kept for a lock
             // delay after its lease has ended, and is not shown.
-            leased.Remove(contender.Id, out LockHolder? holder);
+            leased.Remove(contender.Id, out LeaseHolder? holder);
             if (holder is null && node is { Stat.EphemeralOwner: not 0 })
             {
                 string owner = Encoding.UTF8.GetString(node.Data.Span);
                 var since = DateTimeOffset.FromUnixTimeMilliseconds(node.Stat.CreatedAt);
-                holder = new LockHolder(owner, contender.Mode, FencingToken: 0, since, Remaining: null, s_noMetadata);
+                holder = new LeaseHolder(owner, contender.Mode, FencingToken: 0, since, Remaining: null, s_noMetadata);
             }
 
             if (holder is not null)
@@ -151,7 +155,7 @@ internal sealed class BridgedLock(
             [
                 .. waiting.Select(
                     (other, i) =>
-                        new LockWaiter(i + 1, other.Owner, other.Mode, now > other.AcquiredAt ? now - other.AcquiredAt : TimeSpan.Zero)
+                        new LeaseWaiter(i + 1, other.Owner, other.Mode, now > other.AcquiredAt ? now - other.AcquiredAt : TimeSpan.Zero)
                 ),
                 .. state.Waiters.Select(waiter => waiter with { Position = waiter.Position + waiting.Count }),
             ],

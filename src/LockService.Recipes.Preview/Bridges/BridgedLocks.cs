@@ -31,10 +31,10 @@ internal sealed class BridgedLocks(
     }
 
     /// <inheritdoc cref="ExternalHolderReader"/>
-    internal Task<LockState> DescribeAsync(
+    internal Task<LeaseResourceState> DescribeAsync(
         LeaseResource resource,
         LeaseDocument document,
-        LockState state,
+        LeaseResourceState state,
         CancellationToken cancellationToken
     )
     {

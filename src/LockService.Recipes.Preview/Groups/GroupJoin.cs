@@ -112,7 +112,7 @@ internal sealed class GroupJoin(
         if (_snapshot.OldLease is { } oldLease)
         {
             _boundKeys!.AddTo(write);
-            LeaseEndNotice.AddDeletion(write, oldLease, -1, LockEventType.Revoked);
+            LeaseEndNotice.AddDeletion(write, oldLease, -1, LeaseEventType.Revoked);
             RevocationNotice.AddNotice(write, group.Root, _snapshot.OldToken);
         }
 

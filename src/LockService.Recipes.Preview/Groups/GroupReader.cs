@@ -115,7 +115,7 @@ internal sealed class GroupReader(
     }
 
     /// <summary>Reads the membership generation for the response to a renewal.</summary>
-    internal async Task<long> ReadGenerationAsync(LockGrant grant)
+    internal async Task<long> ReadGenerationAsync(LeaseGrant grant)
     {
         string path = new LeaseResource(options.Root, LeaseKind.Group, grant.Name).Path;
         try

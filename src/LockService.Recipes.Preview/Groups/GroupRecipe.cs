@@ -80,7 +80,7 @@ internal sealed class GroupRecipe(
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         LeaseResource group = leases.Resource(name);
-        LockGrant? grant = await leases.GrantAsync(options.Key, (record, deadline) =>
+        LeaseGrant? grant = await leases.GrantAsync(options.Key, (record, deadline) =>
             joins.RunAsync(group, options, record, deadline, cancellationToken)
         );
         return grant is null ? null : MemberLease.Of(grant, GroupListing.GenerationOf(grant.FencingToken, hasMembers: true));
@@ -123,7 +123,7 @@ internal sealed class GroupRecipe(
         }
 
         // A late duplicate of a renewal with data could overwrite newer data, so only that kind needs a record.
-        LockGrant? grant = await leases.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
+        LeaseGrant? grant = await leases.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
             leases.RenewAsync(lease, lease is null ? terms : terms.WithRecord(record, lease), cancellationToken)
         );
         return grant is null ? null : MemberLease.Of(grant, await reader.ReadGenerationAsync(grant));
@@ -316,7 +316,7 @@ public sealed record MemberLease(
     DateTimeOffset ExpiresAt
 )
 {
-    internal static MemberLease Of(LockGrant grant, long generation) =>
+    internal static MemberLease Of(LeaseGrant grant, long generation) =>
         new(
             grant.Name,
             grant.Owner,

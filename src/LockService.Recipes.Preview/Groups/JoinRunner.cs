@@ -27,7 +27,7 @@ internal sealed class JoinRunner(
     /// <returns>Null if the idempotency record could not be created.</returns>
     /// <exception cref="GroupFullException">The group has reached its limit of members.</exception>
     /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace.</exception>
-    internal async Task<LockGrant?> RunAsync(
+    internal async Task<LeaseGrant?> RunAsync(
         LeaseResource group,
         JoinOptions options,
         IdempotencyRecord? record,
@@ -95,7 +95,7 @@ internal sealed class JoinTracker(LeaseObserver observer, IExpiryHandler expiry,
     {
         if (join.OldLease is { } oldLease)
         {
-            metrics.Ended(join.Resource, new LeaseEnd("", LockEventType.Revoked), observer.Forget(oldLease));
+            metrics.Ended(join.Resource, new LeaseEnd("", LeaseEventType.Revoked), observer.Forget(oldLease));
         }
 
         var held = new HeldLease(join.Record, written.Zxid);

@@ -65,7 +65,7 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
                 Log.Append(new GroupEvent(GroupEventType.AssignmentChanged, group.Name));
             }
         }
-        else if (LeaseEndNotice.Parse(name) is (var expiredNode, LockEventType.Expired))
+        else if (LeaseEndNotice.Parse(name) is (var expiredNode, LeaseEventType.Expired))
         {
             if (type == WatchEventType.NodeCreated && IsWanted(expiredNode))
             {

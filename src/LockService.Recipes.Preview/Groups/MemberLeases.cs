@@ -113,7 +113,7 @@ internal sealed class MemberLeases(
         internal override IReadOnlyList<string> Nodes { get; } = record.NodesOf(lease.Path);
 
         /// <summary>A revocation reads the lease first, because its notice names the fencing token.</summary>
-        internal override bool TryLoadCached() => end.Reason != LockEventType.Revoked;
+        internal override bool TryLoadCached() => end.Reason != LeaseEventType.Revoked;
 
         internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline) =>
             RevocationNotice.CreateFolderIfMissingAsync(store, root, write, rejection, deadline);
@@ -139,7 +139,7 @@ internal sealed class MemberLeases(
         {
             _bound?.AddTo(write);
             LeaseEndNotice.AddDeletion(write, lease.Path, end.Version, end.Reason);
-            if (end.Reason == LockEventType.Revoked)
+            if (end.Reason == LeaseEventType.Revoked)
             {
                 RevocationNotice.AddNotice(write, root, _token);
             }

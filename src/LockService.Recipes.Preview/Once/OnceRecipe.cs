@@ -107,7 +107,7 @@ internal sealed class OnceRecipe(
 
     /// <summary>Renews the loader's lease.</summary>
     /// <inheritdoc cref="LockRecipe.RenewAsync"/>
-    public Task<LockGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
+    public Task<LeaseGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
         leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases the loader's lease without publishing a value. The next waiter becomes the loader.</summary>
@@ -223,7 +223,7 @@ internal sealed class OnceRecipe(
     }
 
     /// <summary>Releases, in the background, a lease that is not returned to any client.</summary>
-    private void ReleaseInBackground(LockGrant grant) => cleanups.Run(() => leases.ReleaseAsync(leases.Find(grant.LeaseId)));
+    private void ReleaseInBackground(LeaseGrant grant) => cleanups.Run(() => leases.ReleaseAsync(leases.Find(grant.LeaseId)));
 }
 
 /// <summary>
@@ -240,7 +240,7 @@ public abstract record OnceResult
 
     /// <summary>The caller is the loader and must compute the value.</summary>
     /// <param name="Grant">The loader's lease.</param>
-    public sealed record Loader(LockGrant Grant) : OnceResult;
+    public sealed record Loader(LeaseGrant Grant) : OnceResult;
 
     /// <summary>Another client is computing the value and did not publish it in time.</summary>
     public sealed record NotLoaded : OnceResult;

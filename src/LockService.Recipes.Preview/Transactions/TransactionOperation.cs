@@ -155,7 +155,7 @@ public sealed record OperationResult
 
     /// <summary>The state of the lock that was read.</summary>
     [JsonIgnore]
-    public LockState? Lock { get; init; }
+    public LeaseResourceState? Lock { get; init; }
 
     /// <summary>The version of a counter.</summary>
     public long Version { get; init; }

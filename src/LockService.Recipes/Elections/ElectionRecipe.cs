@@ -99,7 +99,7 @@ internal sealed class ElectionRecipe(
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
-        LockGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        LeaseGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
         return grant is null ? null : await WithValueAsync(grant, value: null);
     }
 
@@ -185,7 +185,7 @@ internal sealed class ElectionRecipe(
     {
         return ElectionState.Of(await feeds.WaitUntilAsync(leases.Resource(name), ElectionEvent.Of, HasNewLeader, wait, cancellationToken));
 
-        bool HasNewLeader(LockState state) => ElectionState.Of(state).Leader?.Term > after;
+        bool HasNewLeader(LeaseResourceState state) => ElectionState.Of(state).Leader?.Term > after;
     }
 
     /// <summary>Lists the elections that have a leader, sorted by name.</summary>
@@ -196,7 +196,7 @@ internal sealed class ElectionRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<ElectionState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        Page<LockState> page = await new LeaseListing(leaseStore, leaseReader, LeaseKind.Election, withWaiters: true).ReadAsync(
+        Page<LeaseResourceState> page = await new LeaseListing(leaseStore, leaseReader, LeaseKind.Election, withWaiters: true).ReadAsync(
             prefix,
             after,
             limit,
@@ -221,7 +221,7 @@ internal sealed class ElectionRecipe(
 
     /// <summary>Renews the lease of a leader that campaigns again and replaces its value, in one transaction.</summary>
     /// <returns>Null if the lease has ended.</returns>
-    private Task<LockGrant?> CampaignAgainAsync(Lease? lease, AcquireOptions asked)
+    private Task<LeaseGrant?> CampaignAgainAsync(Lease? lease, AcquireOptions asked)
     {
         var terms = new RenewTerms(asked.Ttl);
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
@@ -237,7 +237,7 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Combines a grant with the leader's value, which is read if the caller does not supply it.</summary>
-    private async Task<Leadership> WithValueAsync(LockGrant grant, string? value)
+    private async Task<Leadership> WithValueAsync(LeaseGrant grant, string? value)
     {
         try
         {
@@ -359,7 +359,7 @@ public sealed record Leadership(
     DateTimeOffset ExpiresAt
 )
 {
-    internal static Leadership Of(LockGrant grant, string? value) =>
+    internal static Leadership Of(LeaseGrant grant, string? value) =>
         new(
             grant.Name,
             grant.Owner,

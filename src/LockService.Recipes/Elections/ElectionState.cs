@@ -10,7 +10,7 @@ namespace LockService.Recipes.Elections;
 /// <param name="Candidates">The first 100 waiting candidates, in the order in which they will be elected.</param>
 public sealed record ElectionState(string Name, ElectionLeader? Leader, IReadOnlyList<string> Candidates)
 {
-    internal static ElectionState Of(LockState state) =>
+    internal static ElectionState Of(LeaseResourceState state) =>
         new(
             state.Name,
             state.Holders is [var leader, ..]
@@ -55,15 +55,15 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
     public ElectionState? State { get; init; }
 
     /// <summary>Translates an event of the underlying lock; null if it does not change the leader or its value.</summary>
-    internal static ElectionEvent? Of(LockEvent next)
+    internal static ElectionEvent? Of(LeaseEvent next)
     {
         ElectionEventType? type = next.Type switch
         {
-            LockEventType.Resync => ElectionEventType.Resync,
-            LockEventType.Acquired => ElectionEventType.Elected,
-            LockEventType.Announced => ElectionEventType.Proclaimed,
-            LockEventType.Released => ElectionEventType.Resigned,
-            LockEventType.Expired or LockEventType.Revoked => ElectionEventType.Lost,
+            LeaseEventType.Resync => ElectionEventType.Resync,
+            LeaseEventType.Acquired => ElectionEventType.Elected,
+            LeaseEventType.Announced => ElectionEventType.Proclaimed,
+            LeaseEventType.Released => ElectionEventType.Resigned,
+            LeaseEventType.Expired or LeaseEventType.Revoked => ElectionEventType.Lost,
             _ => null,
         };
         return type is not { } known

@@ -7,11 +7,11 @@ public abstract record AcquireResult
 
     /// <summary>The caller holds the lock.</summary>
     /// <param name="Grant">The lease.</param>
-    public sealed record Granted(LockGrant Grant) : AcquireResult;
+    public sealed record Granted(LeaseGrant Grant) : AcquireResult;
 
     /// <summary>The lock did not become free in time. The caller is no longer a waiter.</summary>
     /// <param name="State">The holders, and how many clients wait.</param>
-    public sealed record Held(LockState State) : AcquireResult
+    public sealed record Held(LeaseResourceState State) : AcquireResult
     {
         private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(5);
 
@@ -25,7 +25,7 @@ public abstract record AcquireResult
             {
                 TimeSpan held = State.Holders.Select(holder => holder.Remaining ?? s_longestPause).DefaultIfEmpty().Min();
                 TimeSpan pause = held < s_longestPause ? held : s_longestPause;
-                return State.Closed > pause ? State.Closed.Value : pause;
+                return State.RemainingDelay > pause ? State.RemainingDelay.Value : pause;
             }
         }
     }

@@ -13,7 +13,7 @@ namespace LockService.Recipes.Leases;
 /// </remarks>
 internal sealed class LeaseMetrics
 {
-    private static readonly LockEventType[] s_ends = [LockEventType.Released, LockEventType.Expired, LockEventType.Revoked];
+    private static readonly LeaseEventType[] s_ends = [LeaseEventType.Released, LeaseEventType.Expired, LeaseEventType.Revoked];
 
     private readonly string _root;
     private readonly Histogram<double> _waited;
@@ -98,7 +98,7 @@ internal sealed class LeaseMetrics
     internal void Ended(string resource, LeaseEnd end, TimeSpan? held)
     {
         KindCounts kind = KindOf(resource);
-        Interlocked.Increment(ref kind.Ended[(int)(end.Reason ?? LockEventType.Released)]);
+        Interlocked.Increment(ref kind.Ended[(int)(end.Reason ?? LeaseEventType.Released)]);
         if (held is { } time)
         {
             _held.Record(time.TotalSeconds, kind.Tags);
@@ -139,8 +139,8 @@ internal sealed class LeaseMetrics
 
         internal long Repaired;
 
-        /// <summary>Indexed by <see cref="LockEventType"/>.</summary>
-        internal readonly long[] Ended = new long[Enum.GetValues<LockEventType>().Length];
+        /// <summary>Indexed by <see cref="LeaseEventType"/>.</summary>
+        internal readonly long[] Ended = new long[Enum.GetValues<LeaseEventType>().Length];
 
         internal KeyValuePair<string, object?>[] Tags { get; } =
             label is null ? [new("kind", kind.Folder)] : [new("kind", kind.Folder), new(NameLabels.Tag, label)];
@@ -155,7 +155,7 @@ internal sealed class LeaseMetrics
 
         internal Measurement<long> MeasureRepaired() => new(Interlocked.Read(ref Repaired), Tags);
 
-        internal Measurement<long> MeasureEnded(LockEventType reason) =>
+        internal Measurement<long> MeasureEnded(LeaseEventType reason) =>
             new(Interlocked.Read(ref Ended[(int)reason]), [.. Tags, new("reason", reason.ToString().ToLowerInvariant())]);
     }
 }

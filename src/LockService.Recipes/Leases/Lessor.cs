@@ -24,7 +24,7 @@ namespace LockService.Recipes.Leases;
 /// (<see cref="LeaseDocument.Advance"/>). The fencing token is the zxid of the grant. A lease's id, mode and token never change.
 /// </item>
 /// <item>
-/// <b>Validity.</b> The client may rely on a grant or renewal for <see cref="LockGrant.Waited"/> plus <see cref="LockGrant.Ttl"/> from
+/// <b>Validity.</b> The client may rely on a grant or renewal for <see cref="LeaseGrant.Waited"/> plus <see cref="LeaseGrant.Ttl"/> from
 /// when it sent the request. Only a release or a revocation frees the resource sooner. The TTL never decreases (<see cref="Renewer"/>).
 /// </item>
 /// <item>
@@ -100,7 +100,7 @@ internal sealed class Lessor(
             },
             async (outcome, deadline) =>
             {
-                LockGrant? grant = await renewer.ReplayAsync(resource.Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
+                LeaseGrant? grant = await renewer.ReplayAsync(resource.Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
                 return grant is null ? (new AcquireResult.Ended(), false) : (new AcquireResult.Granted(grant), true);
             }
         );
@@ -108,7 +108,7 @@ internal sealed class Lessor(
 
     /// <summary>Restarts the TTL of a lease, and raises it if the terms ask for a longer one.</summary>
     /// <returns>Null if the lease has ended or has reached its maximum hold time.</returns>
-    internal async Task<LockGrant?> RenewAsync(Lease? lease, RenewTerms terms, CancellationToken cancellationToken)
+    internal async Task<LeaseGrant?> RenewAsync(Lease? lease, RenewTerms terms, CancellationToken cancellationToken)
     {
         AcquireOptions.ThrowIfInvalidTtl(terms.Ttl ?? TimeSpan.FromSeconds(30));
         return lease is null ? null : await renewer.RenewAsync(lease, terms, NewDeadline(), cancellationToken);
@@ -122,7 +122,7 @@ internal sealed class Lessor(
 
     /// <summary>Runs an operation that grants a lease without waiting, or renews it and changes its data, at most once per idempotency key.</summary>
     /// <returns>Null if the operation returns null, or if the recorded lease of an earlier attempt has ended.</returns>
-    internal Task<LockGrant?> GrantAsync(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<LockGrant?>> grant) =>
+    internal Task<LeaseGrant?> GrantAsync(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<LeaseGrant?>> grant) =>
         idempotency.RunAsync(key, grant, async (outcome, deadline) =>
             await renewer.ReplayAsync(settings.Root, outcome, waited: TimeSpan.Zero, deadline) is { } again ? (again, true) : (null, false)
         );
@@ -138,7 +138,7 @@ internal sealed class Lessor(
         idempotency.RunAsync(
             key?.AsSingleWrite(),
             async (record, deadline) =>
-                lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node, LockEventType.Revoked), deadline, record),
+                lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node, LeaseEventType.Revoked), deadline, record),
             _ => true
         );
 

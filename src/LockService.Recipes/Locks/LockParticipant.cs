@@ -27,7 +27,7 @@ internal sealed class LockParticipant(
     internal override bool IsUsed => false;
 
     /// <summary>The lock's holders and waiters, as they were loaded.</summary>
-    internal LockState State { get; private set; } = null!;
+    internal LeaseResourceState State { get; private set; } = null!;
 
     /// <summary>
     /// Whether <see cref="State"/> is consistent with the other resources that the transaction has read. The lock's leases are read later

@@ -41,7 +41,7 @@ namespace LockService.Recipes.Locks;
 /// </remarks>
 internal sealed class LockRecipe(
     [FromKeyedServices("lock")] Lessor leases,
-    LeaseFeeds<LockEvent> feeds,
+    LeaseFeeds<LeaseEvent> feeds,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
     DeadlockDetector deadlockDetector,
@@ -88,7 +88,7 @@ internal sealed class LockRecipe(
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
-    public Task<LockGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
+    public Task<LeaseGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
         leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases a lease. Cannot be cancelled. Releasing twice is safe, and the second call returns false.</summary>
@@ -111,7 +111,7 @@ internal sealed class LockRecipe(
 
     /// <summary>Reads the holders and waiters of a lock. The read is linearizable.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    public Task<LockState> GetAsync(string name, CancellationToken cancellationToken) =>
+    public Task<LeaseResourceState> GetAsync(string name, CancellationToken cancellationToken) =>
         leaseReader.ReadAsync(leases.Resource(name), cancellationToken);
 
     /// <summary>
@@ -123,7 +123,7 @@ internal sealed class LockRecipe(
     /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    public Task<Page<LockState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
+    public Task<Page<LeaseResourceState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
         new LeaseListing(leaseStore, leaseReader, LeaseKind.Lock).ReadAsync(prefix, after, limit, cancellationToken);
 
     /// <summary>
@@ -159,7 +159,7 @@ internal sealed class LockRecipe(
             return null;
         }
 
-        (LockHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
+        (LeaseHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
         if (found is not null && await overdue.TryExpireAsync([lease.Path], cancellationToken))
         {
             found = await leaseReader.FindAsync(lease, cancellationToken);
@@ -181,17 +181,17 @@ internal sealed class LockRecipe(
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
-    public Task<Subscription<LockEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
+    public Task<Subscription<LeaseEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
         feeds.SubscribeAsync(leases.Resource(name), next => next, lastEventId, cancellationToken);
 
     /// <summary>
-    /// Subscribes to the events of one lease: <see cref="LockEventType.ExpiringSoon"/>, and its end as the last event. If this instance
-    /// missed how the lease ended, it reports <see cref="LockEventType.Expired"/>. Dispose the subscription to stop.
+    /// Subscribes to the events of one lease: <see cref="LeaseEventType.ExpiringSoon"/>, and its end as the last event. If this instance
+    /// missed how the lease ended, it reports <see cref="LeaseEventType.Expired"/>. Dispose the subscription to stop.
     /// </summary>
     /// <returns>Null if the lease has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
-    public async Task<Subscription<LockEvent>?> ListenToLeaseAsync(string leaseId, CancellationToken cancellationToken)
+    public async Task<Subscription<LeaseEvent>?> ListenToLeaseAsync(string leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
         if (Lease.Parse(settings.Root, leaseId) is not { Resource: var resource, Node: var node })
@@ -199,7 +199,7 @@ internal sealed class LockRecipe(
             return null;
         }
 
-        FeedRegistry<LockEvent>.Listener listener = await feeds.ListenAsync(resource, next => next, cancellationToken);
+        FeedRegistry<LeaseEvent>.Listener listener = await feeds.ListenAsync(resource, next => next, cancellationToken);
         // Note the current position in the feed's event log before reading the lease, and subscribe from there. If the lease ends during
         // the read, the subscriber then still gets that event.
         string from = listener.Feed.Log.IdOf(listener.Feed.Log.End);
@@ -207,12 +207,12 @@ internal sealed class LockRecipe(
         {
             if (await GetLeaseAsync(leaseId, cancellationToken) is not null)
             {
-                return new Subscription<LockEvent>(listener, PresentAsync, from)
+                return new Subscription<LeaseEvent>(listener, PresentAsync, from)
                 {
                     IsWanted = next =>
                         next.IsResync
                             ? next.Lease is null || next.Lease == node
-                            : next.Lease == node && (IsEnd(next) || next.Type == LockEventType.ExpiringSoon),
+                            : next.Lease == node && (IsEnd(next) || next.Type == LeaseEventType.ExpiringSoon),
                     IsLast = IsEnd,
                 };
             }
@@ -226,10 +226,10 @@ internal sealed class LockRecipe(
         listener.Dispose();
         return null;
 
-        static bool IsEnd(LockEvent next) => next.Type is LockEventType.Released or LockEventType.Expired or LockEventType.Revoked;
+        static bool IsEnd(LeaseEvent next) => next.Type is LeaseEventType.Released or LeaseEventType.Expired or LeaseEventType.Revoked;
 
-        async Task<LockEvent?> PresentAsync(CancellationToken token) =>
-            await GetLeaseAsync(leaseId, token) is null ? new LockEvent(LockEventType.Expired, resource.Name) : null;
+        async Task<LeaseEvent?> PresentAsync(CancellationToken token) =>
+            await GetLeaseAsync(leaseId, token) is null ? new LeaseEvent(LeaseEventType.Expired, resource.Name) : null;
     }
 
     /// <summary>Renews the lease of a holder that acquires its lock again.</summary>

@@ -60,12 +60,12 @@ internal sealed class ManyLeases(
         AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
         string[] asked = Distinct(leaseIds);
         Deadline deadline = pipelines.NewDeadline();
-        LockGrant?[] grants = await batches.ServeAsync(
+        LeaseGrant?[] grants = await batches.ServeAsync(
             asked,
             seen => renewer.RenewSeenAsync(seen, new RenewTerms(ttl), deadline, cancellationToken),
             deadline
         );
-        return new RenewedLeases([.. grants.OfType<LockGrant>()], LostOf(asked, grants));
+        return new RenewedLeases([.. grants.OfType<LeaseGrant>()], LostOf(asked, grants));
     }
 
     /// <summary>Releases leases and grants the next waiters. Cannot be cancelled.</summary>
@@ -98,7 +98,7 @@ internal sealed class ManyLeases(
 /// <summary>The result of a batch renewal.</summary>
 /// <param name="Renewed">The renewed leases, in the order of the request.</param>
 /// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
-public sealed record RenewedLeases(IReadOnlyList<LockGrant> Renewed, IReadOnlyList<string> Lost);
+public sealed record RenewedLeases(IReadOnlyList<LeaseGrant> Renewed, IReadOnlyList<string> Lost);
 
 /// <summary>The result of a batch release.</summary>
 /// <param name="Released">The number of leases that were released.</param>

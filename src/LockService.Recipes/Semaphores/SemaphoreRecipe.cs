@@ -98,7 +98,7 @@ internal sealed class SemaphoreRecipe(
         try
         {
             // Another request may have changed the limit since. The response, even to a retry, shows what this request set.
-            LockState current = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
+            LeaseResourceState current = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
             return SemaphoreState.Of(current) with { Version = setBy, Limit = permits, Available = Math.Max(0, permits - current.Held) };
         }
         catch (StoreUnavailableException e)
@@ -183,7 +183,7 @@ internal sealed class SemaphoreRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<SemaphoreState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        Page<LockState> page = await new LeaseListing(leaseStore, leaseReader, LeaseKind.Semaphore, withWaiters: true).ReadAsync(
+        Page<LeaseResourceState> page = await new LeaseListing(leaseStore, leaseReader, LeaseKind.Semaphore, withWaiters: true).ReadAsync(
             prefix,
             after,
             limit,
@@ -413,7 +413,7 @@ public sealed record PermitGrant(
     DateTimeOffset ExpiresAt
 )
 {
-    internal static PermitGrant Of(LockGrant grant) =>
+    internal static PermitGrant Of(LeaseGrant grant) =>
         new(
             grant.Name,
             grant.Permits,

@@ -22,7 +22,7 @@ public sealed record SemaphoreState(
     /// <summary>The zxid of the transaction that set the limit; null if the semaphore was created implicitly.</summary>
     public long? Version { get; init; }
 
-    internal static SemaphoreState Of(LockState state) =>
+    internal static SemaphoreState Of(LeaseResourceState state) =>
         new(
             state.Name,
             state.Limit?.Permits ?? 0,
@@ -71,27 +71,27 @@ public sealed record PermitWaiter(int Position, string Owner, int Permits, TimeS
 /// <summary>Something that happened to a semaphore.</summary>
 /// <param name="Type">The type of event. Semaphores have the same types as locks.</param>
 /// <param name="Name">The semaphore.</param>
-public sealed record SemaphoreEvent(LockEventType Type, string Name) : CoordinationEvent
+public sealed record SemaphoreEvent(LeaseEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>
-    public override bool IsResync => Type == LockEventType.Resync;
+    public override bool IsResync => Type == LeaseEventType.Resync;
 
-    /// <summary>The name of the holder or waiter; null for <see cref="LockEventType.Resync"/>.</summary>
+    /// <summary>The name of the holder or waiter; null for <see cref="LeaseEventType.Resync"/>.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>The number of permits held or requested; 0 for <see cref="LockEventType.Resync"/>.</summary>
+    /// <summary>The number of permits held or requested; 0 for <see cref="LeaseEventType.Resync"/>.</summary>
     public int Permits { get; init; }
 
     /// <summary>The holder's token.</summary>
     public long? FencingToken { get; init; }
 
-    /// <summary>The approximate remaining TTL, for grants, renewals and <see cref="LockEventType.ExpiringSoon"/>.</summary>
+    /// <summary>The approximate remaining TTL, for grants, renewals and <see cref="LeaseEventType.ExpiringSoon"/>.</summary>
     public TimeSpan? Remaining { get; init; }
 
-    /// <summary>The whole state; only for <see cref="LockEventType.Resync"/>.</summary>
+    /// <summary>The whole state; only for <see cref="LeaseEventType.Resync"/>.</summary>
     public SemaphoreState? State { get; init; }
 
-    internal static SemaphoreEvent Of(LockEvent next) =>
+    internal static SemaphoreEvent Of(LeaseEvent next) =>
         new(next.Type, next.Name)
         {
             Owner = next.Owner,

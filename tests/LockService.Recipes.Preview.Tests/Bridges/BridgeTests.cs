@@ -37,7 +37,7 @@ public sealed class BridgeTests
 
             await site.Observer.DeleteAsync(holder);
 
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.Equal(TimeSpan.FromSeconds(20), grant.Ttl);
             Assert.InRange(grant.Waited, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(46));
             Assert.InRange(
@@ -90,7 +90,7 @@ public sealed class BridgeTests
             }
             else
             {
-                LockHolder told = Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).State.Holders);
+                LeaseHolder told = Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).State.Holders);
                 Assert.Equal(("bridged", 0, null), (told.Owner, told.FencingToken, told.Remaining));
             }
 
@@ -112,7 +112,7 @@ public sealed class BridgeTests
             // The lease is ended through an instance that has no bridge configured. That instance must still delete the contender, which is
             // the znode that represents the lease in the bridged clients' lock directory.
             Coordination other = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
             );
             string bridged = await EnterAsync(site, "report");
@@ -144,7 +144,7 @@ public sealed class BridgeTests
             string bridged = await EnterAsync(site, "report");
             await site.Observer.IsClosedAsync("report");
 
-            LockState state = await locks.GetAsync("report", default);
+            LeaseResourceState state = await locks.GetAsync("report", default);
             Assert.Equal((0, 1), (state.Holders.Count, state.QueueLength));
             await site.PassAsync(TimeSpan.FromSeconds(55));
             Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
@@ -183,11 +183,11 @@ public sealed class BridgeTests
             Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try with { Key = TestKeys.Request("k") }, default));
             await site.Observer.DeleteAsync(holder);
 
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_try with { Key = TestKeys.Request("k") }, default)
             );
             KeyedRequest again = TestKeys.Request("k");
-            LockGrant same = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try with { Key = again }, default));
+            LeaseGrant same = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try with { Key = again }, default));
 
             Assert.True(again.Replayed);
             Assert.Equal(grant.LeaseId, same.LeaseId);
@@ -200,13 +200,13 @@ public sealed class BridgeTests
             LockRecipe locks = site.Start(Bridged).Locks;
             string reader = await EnterAsync(site, "report", "__rlock__");
 
-            LockGrant first = await TestInstances.GrantedAsync(
+            LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)
             );
             string writer = await EnterAsync(site, "report");
             Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
 
-            LockState state = await locks.GetAsync("report", default);
+            LeaseResourceState state = await locks.GetAsync("report", default);
             Assert.Equal(["bridged", "me"], state.Holders.Select(holder => holder.Owner));
             Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
             await locks.ReleaseAsync("report", first.LeaseId);
@@ -248,7 +248,7 @@ public sealed class BridgeTests
 
             await site.Observer.DeleteAsync(holder);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
-            LockGrant grant = await TestInstances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
             await site.PassAsync(TimeSpan.FromSeconds(20));
 
             Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));

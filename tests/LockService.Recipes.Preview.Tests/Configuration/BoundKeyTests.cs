@@ -153,7 +153,7 @@ public sealed class BoundKeyTests
         {
             Coordination instance = site.Start();
             AcquireOptions shared = s_options with { Mode = LockMode.Shared };
-            LockGrant[] grants = await Task.WhenAll(
+            LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable.Range(0, 10).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("lock", shared, default)))
             );
             await Task.WhenAll(grants.Select((grant, i) => BindAsync(instance, grant.LeaseId, $"lease-{i}", 100)));

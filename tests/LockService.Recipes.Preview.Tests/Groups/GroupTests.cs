@@ -60,7 +60,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         MemberLease before = await JoinedAsync(one, "a", "1");
         using Subscription<GroupEvent> events = await two.ListenAsync("g", null, default);
         await events.ReadAsync(s_long, default);
-        using Subscription<LockEvent> leaseEvents = (await _instances.Start().Locks.ListenToLeaseAsync(before.LeaseId, default))!;
+        using Subscription<LeaseEvent> leaseEvents = (await _instances.Start().Locks.ListenToLeaseAsync(before.LeaseId, default))!;
 
         MemberLease after = await JoinedAsync(two, "a", "2");
 
@@ -73,7 +73,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             "The token and the generation must increase."
         );
         Assert.Equal(
-            LockEventType.Revoked,
+            LeaseEventType.Revoked,
             Assert.Single(await Eventually.CompletesAsync("the old lease reports its end", leaseEvents.ReadAsync(s_long, default))).Type
         );
         await two.LeaveAsync("g", after.LeaseId);

@@ -32,7 +32,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Published_value_reaches_the_waiters_on_all_instances()
     {
         OnceRecipe[] all = [_instances.Start().Once, _instances.Start().Once];
-        LockGrant loader = Loader(await all[0].GetAsync("prices", s_patient, default));
+        LeaseGrant loader = Loader(await all[0].GetAsync("prices", s_patient, default));
         Task<OnceResult>[] waiting = [.. Enumerable.Range(0, 50).Select(i => all[i % 2].GetAsync("prices", s_patient, default))];
         await WaitersAsync("prices", 50);
         Assert.IsType<OnceResult.NotLoaded>(await all[1].GetAsync("prices", s_patient with { Wait = TimeSpan.Zero }, default));
@@ -50,13 +50,13 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Next_waiter_becomes_the_loader_when_the_loader_releases()
     {
         OnceRecipe[] all = [_instances.Start().Once, _instances.Start().Once];
-        LockGrant loader = Loader(await all[0].GetAsync("k", s_patient, default));
+        LeaseGrant loader = Loader(await all[0].GetAsync("k", s_patient, default));
         Task<OnceResult> next = all[1].GetAsync("k", s_patient, default);
         await WaitersAsync("k", 1);
 
         Assert.True(await all[0].ReleaseAsync("k", loader.LeaseId));
 
-        LockGrant second = Loader(await Eventually.CompletesAsync("the next one loads", next));
+        LeaseGrant second = Loader(await Eventually.CompletesAsync("the next one loads", next));
         Assert.True(second.FencingToken > loader.FencingToken, "tokens rise");
         Assert.False(await all[0].PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), s_hour, null, default));
         Assert.True(await all[0].PublishAsync("k", second.LeaseId, "2"u8.ToArray(), s_hour, null, default));
@@ -68,12 +68,12 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         OnceRecipe one = _instances.Start().Once;
         OnceRecipe two = _instances.Start().Once;
-        LockGrant loader = Loader(await one.GetAsync("k", s_patient, default));
+        LeaseGrant loader = Loader(await one.GetAsync("k", s_patient, default));
 
         await two.RemoveAsync("k", new ForceReleaseOptions { Caller = "test" }, default);
 
         Assert.False(await one.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), s_hour, null, default));
-        LockGrant second = Loader(await one.GetAsync("k", s_patient, default));
+        LeaseGrant second = Loader(await one.GetAsync("k", s_patient, default));
         Assert.True(await one.PublishAsync("k", second.LeaseId, "2"u8.ToArray(), s_hour, null, default));
         await two.RemoveAsync("k", new ForceReleaseOptions { Caller = "test" }, default);
         Loader(await one.GetAsync("k", s_patient, default));
@@ -83,7 +83,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Expired_value_is_computed_again()
     {
         OnceRecipe once = _instances.Start().Once;
-        LockGrant loader = Loader(await once.GetAsync("k", s_patient, default));
+        LeaseGrant loader = Loader(await once.GetAsync("k", s_patient, default));
         await once.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromMilliseconds(1), null, default);
 
         OnceResult? next = null;
@@ -104,7 +104,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         {
             OnceRecipe loading = site.Start().Once;
             OnceRecipe waiting = isElsewhere ? site.Start().Once : loading;
-            LockGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
+            LeaseGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
             Task<OnceResult> next = waiting.GetAsync(
                 "k",
                 s_patient with
@@ -160,7 +160,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
             });
         });
 
-    private static LockGrant Loader(OnceResult result) => Assert.IsType<OnceResult.Loader>(result).Grant;
+    private static LeaseGrant Loader(OnceResult result) => Assert.IsType<OnceResult.Loader>(result).Grant;
 
     private static string Value(OnceResult result) => Encoding.UTF8.GetString(Assert.IsType<OnceResult.Reader>(result).Json.Span);
 

@@ -29,7 +29,7 @@ public sealed class RoundTripTests
         Scenario.RunAsync(async site =>
         {
             Coordination near = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 near.Locks.AcquireAsync("lock", new() { Owner = "me", Ttl = s_hour }, default)
             );
             var value = new NewConfig("1"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };

@@ -201,7 +201,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     {
         Coordination instance = _instances.Start();
         Leadership leader = await ElectedAsync(instance.Elections.CampaignAsync("e", Candidate("a"), default));
-        LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("e", new AcquireOptions { Owner = "me" }, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("e", new AcquireOptions { Owner = "me" }, default));
 
         Assert.Null(await instance.Locks.RenewAsync("e", leader.LeaseId, null, default));
         Assert.False(await instance.Elections.ResignAsync("e", held.LeaseId));

@@ -15,7 +15,7 @@ public sealed class ArrivalOrderTests
         {
             Coordination[] instances = site.StartDistant(2, 1);
             await TestInstances.GrantedAsync(AcquireAsync(instances[1], "warm-up", "other"));
-            LockGrant grant = await TestInstances.GrantedAsync(AcquireAsync(instances[0], "l", "holder"));
+            LeaseGrant grant = await TestInstances.GrantedAsync(AcquireAsync(instances[0], "l", "holder"));
             await site.PassAsync(TimeSpan.FromSeconds(1));
 
             Task<AcquireResult> early = AcquireAsync(instances[0], "l", "early");

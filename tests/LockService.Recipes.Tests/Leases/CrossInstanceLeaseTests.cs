@@ -29,7 +29,7 @@ public sealed class CrossInstanceLeaseTests
             await using Coordination dying = site.StartWithoutUpkeep(network: network);
             await using Coordination third = site.StartWithoutUpkeep();
             await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("a", s_read, default));
-            LockGrant second = await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("b", s_try, default));
+            LeaseGrant second = await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("b", s_try, default));
             Task waiting = Task.WhenAll(dying.Locks.AcquireAsync("a", s_wait, default), dying.Locks.AcquireAsync("b", s_wait, default));
             await site.PassAsync(s_second);
             await DisconnectAsync(site, network, TimeSpan.FromMinutes(1));
@@ -47,9 +47,9 @@ public sealed class CrossInstanceLeaseTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination one, Coordination two) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(one.Locks.AcquireAsync("l", s_try with { Ttl = 2 * s_second }, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(one.Locks.AcquireAsync("l", s_try with { Ttl = 2 * s_second }, default));
             network.Stall(0.3 * s_second, ProxyDirections.ToServer);
-            Task<LockGrant?> heartbeat = one.Locks.RenewAsync("l", held.LeaseId, 2 * s_second, default);
+            Task<LeaseGrant?> heartbeat = one.Locks.RenewAsync("l", held.LeaseId, 2 * s_second, default);
 
             TimeSpan renewed = site.Now;
             await two.Locks.RenewAsync("l", held.LeaseId, 60 * s_second, default);
@@ -78,7 +78,7 @@ public sealed class CrossInstanceLeaseTests
         {
             Coordination[] instances = [.. Enumerable.Range(0, 6).Select(_ => site.Start())];
             AcquireOptions capped = s_try with { Ttl = s_second, MaxHold = 2.5 * s_second };
-            LockGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", capped, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", capped, default));
             TimeSpan granted = site.Now;
 
             TimeSpan validUntil = granted + held.Ttl;

@@ -38,7 +38,7 @@ public sealed class DeletedDirectoryTests
         {
             Coordination instance = site.Start();
             Coordination other = site.Start();
-            LockGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hold, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hold, default));
             await site.PassAsync(TimeSpan.FromSeconds(2));
             await DeleteAsync(site.Observer, "/lockservice/sessions");
             await site.PassAsync(TimeSpan.FromSeconds(2));

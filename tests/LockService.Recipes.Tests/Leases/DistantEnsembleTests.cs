@@ -33,7 +33,7 @@ public sealed class DistantEnsembleTests
                         (LockRecipe instance, string name) = (instances[caller % 2], $"lock-{caller / 2}");
                         while (site.Now < end)
                         {
-                            LockGrant grant = await TestInstances.GrantedAsync(
+                            LeaseGrant grant = await TestInstances.GrantedAsync(
                                 instance.AcquireAsync(
                                     name,
                                     new AcquireOptions { Owner = $"caller-{caller}", Wait = TimeSpan.FromMinutes(1) },

@@ -122,7 +122,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
             return new Scene(null, null);
         }
 
-        LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, s_never));
+        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, s_never));
         var scene = new Scene(held, null, (await instance.Direct.HolderAsync("l")).Version);
         switch (change)
         {
@@ -206,7 +206,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
 
         Assert.True(holders.Count <= 1, "There is more than one holder.");
         Assert.Equal(answers.Where(answer => answer is not null && IsGrant(answer)).Distinct(), holders);
-        LockState state = await instance.Locks.GetAsync("l", s_never);
+        LeaseResourceState state = await instance.Locks.GetAsync("l", s_never);
         Assert.Equal(holders.Count, state.Holders.Count);
         Assert.Equal(0, state.QueueLength);
     }
@@ -247,7 +247,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
         }
     }
 
-    private static string Shown(LockGrant? grant) => grant is null ? "lost" : $"{grant.LeaseId} {grant.FencingToken}";
+    private static string Shown(LeaseGrant? grant) => grant is null ? "lost" : $"{grant.LeaseId} {grant.FencingToken}";
 
     private static bool IsGrant(string answer) => answer.Contains(".l ", StringComparison.Ordinal);
 
@@ -259,7 +259,7 @@ public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner
     /// <param name="Held">The lease that was granted during the setup.</param>
     /// <param name="Waiter">The request that waits for its release.</param>
     /// <param name="Version">The version of the lease's znode. It is not 0 after a slow acquire, which renews its lease.</param>
-    private sealed record Scene(LockGrant? Held, Task<string>? Waiter, int Version = 0);
+    private sealed record Scene(LeaseGrant? Held, Task<string>? Waiter, int Version = 0);
 
     public sealed class Sampled(ZooKeeperFixture zookeeper, ITestOutputHelper output)
         : EveryLockWriteTests(zookeeper, Losses.Sample(output));

@@ -30,7 +30,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         await using TestInstance breaking = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> next = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
         Task struck = breaking.Proxy.CutBeforeForwarding(RequestKind.Multi);
@@ -39,7 +39,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await Eventually.CompletesAsync("the holder was found", struck);
 
         await locks.ReleaseAsync("report", held.LeaseId);
-        LockGrant grant = await TestInstances.GrantedAsync(next);
+        LeaseGrant grant = await TestInstances.GrantedAsync(next);
         breaking.Proxy.Admit();
         await Eventually.CompletesAsync("the lock is revoked", revoked);
 
@@ -53,8 +53,8 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination two = _instances.Start();
         using Subscription<RevokedLease> told = await one.Leases.ListenToRevokedAsync(lastEventId: null, default);
         Assert.Null(Assert.Single(await told.ReadAsync(s_wait.Wait, default)).FencingToken);
-        LockGrant held = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("report", s_try, default));
-        LockGrant released = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("other", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant released = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("other", s_try, default));
 
         await two.Locks.ReleaseAsync("other", released.LeaseId);
         await two.Locks.ForceReleaseAsync("report", s_break);
@@ -67,7 +67,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = one.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
         Task<AcquireResult> second = two.AcquireAsync("report", s_wait, default);
@@ -77,7 +77,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         Assert.Null(await one.RenewAsync("report", held.LeaseId, null, default));
         Assert.False(await one.ReleaseAsync("report", held.LeaseId));
-        LockGrant next = await TestInstances.GrantedAsync(first);
+        LeaseGrant next = await TestInstances.GrantedAsync(first);
         Assert.True(next.FencingToken > held.FencingToken);
         Assert.False(second.IsCompleted);
         await one.ReleaseAsync("report", next.LeaseId);
@@ -88,7 +88,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Force_release_revokes_all_shared_holders_and_grants_the_waiter()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant[] held = await Task.WhenAll(
+        LeaseGrant[] held = await Task.WhenAll(
             Enumerable
                 .Range(0, 20)
                 .Select(_ => TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
@@ -101,7 +101,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Assert.All(await Task.WhenAll(held.Select(grant => locks.RenewAsync("report", grant.LeaseId, null, default))), Assert.Null);
         // The fencing token is the zxid of the transaction that granted the lease. If it equals the zxid of the last write to the lock's
         // znode, the force-release wrote nothing to that znode after the grant.
-        LockGrant next = await TestInstances.GrantedAsync(waiting);
+        LeaseGrant next = await TestInstances.GrantedAsync(waiting);
         Assert.Equal(next.FencingToken, (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.ModifiedZxid);
     }
 
@@ -122,10 +122,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant? held = wasHeld ? await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default)) : null;
+        LeaseGrant? held = wasHeld ? await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default)) : null;
         await one.ForceReleaseAsync("report", s_break with { Key = TestKeys.Request("k") });
         Assert.True(held is null || await one.RenewAsync("report", held.LeaseId, null, default) is null);
-        LockGrant later = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant later = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
         KeyedRequest again = TestKeys.Request("k");
         await two.ForceReleaseAsync("report", s_break with { Key = again });
@@ -141,7 +141,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Force_release_with_a_lost_reply_is_applied_once(RequestKind kind, bool keyed)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await TestInstances.GrantedAsync(
+        LeaseGrant held = await TestInstances.GrantedAsync(
             instance.Locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(1) }, default)
         );
         Task struck = instance.Proxy.DropNextReply(kind);
@@ -181,7 +181,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
                 string owner = $"{client}-{request}";
                 try
                 {
-                    LockGrant grant = await TestInstances.GrantedAsync(
+                    LeaseGrant grant = await TestInstances.GrantedAsync(
                         locks.AcquireAsync("report", s_wait with { Owner = owner }, default)
                     );
                     await locks.ReleaseAsync("report", grant.LeaseId);
@@ -219,7 +219,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Force_release_logs_actor_reason_and_holders_in_one_escaped_line_without_lease_ids()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await TestInstances.GrantedAsync(
+        LeaseGrant held = await TestInstances.GrantedAsync(
             instance.Locks.AcquireAsync("report", s_try with { Owner = "billing\r\n7" }, default)
         );
 
@@ -272,7 +272,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         VirtualNetwork network = site.NewNetwork();
         LockRecipe locks = site.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = site.Start(network: network).Locks.AcquireAsync("report", waiter, default);
         await site.PassAsync(TimeSpan.FromMilliseconds(100));
 

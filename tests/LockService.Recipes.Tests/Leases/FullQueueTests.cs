@@ -24,7 +24,7 @@ public sealed class FullQueueTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", Options(0), default));
+            LeaseGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", Options(0), default));
             _ = Enumerable.Range(1, Capacity).Select(number => first.Locks.AcquireAsync("l", Options(number), default)).ToList();
             await site.PassAsync(s_second);
 
@@ -61,7 +61,7 @@ public sealed class FullQueueTests
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
             static AcquireOptions Keyed() => Options(1000) with { Key = new KeyedRequest("test", "key", new byte[32]) };
-            LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("l", Options(0), default));
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("l", Options(0), default));
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("l", Keyed(), connection.Token);
             await site.PassAsync(s_second);

@@ -30,7 +30,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await using Coordination here = site.StartWithoutUpkeep(network: network);
             LockRecipe locks = here.Locks;
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             using var leaving = new CancellationTokenSource();
             Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
             await site.Observer.QueueIsAsync("report", 51);
@@ -54,10 +54,10 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
             var ttl = TimeSpan.FromSeconds(2);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
             network.Stall(ttl * percent / 100, ProxyDirections.ToClient);
 
-            Task<LockGrant?> renewing = instance.Locks.RenewAsync("report", held.LeaseId, ttl, default);
+            Task<LeaseGrant?> renewing = instance.Locks.RenewAsync("report", held.LeaseId, ttl, default);
 
             if (succeeds)
             {
@@ -73,7 +73,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task Reported_wait_never_exceeds_the_time_from_request_to_grant()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         long sent = TimeProvider.System.GetTimestamp();
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
         long waits = TimeProvider.System.GetTimestamp();
@@ -81,7 +81,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         TimeSpan waitedAtLeast = TimeProvider.System.GetElapsedTime(waits);
 
         await locks.ReleaseAsync("report", held.LeaseId);
-        LockGrant grant = await TestInstances.GrantedAsync(waiting);
+        LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
 
         // The reported wait covers at least the time until the release, and at most the time until the response.
         Assert.InRange(grant.Waited, waitedAtLeast, TimeProvider.System.GetElapsedTime(sent));
@@ -93,11 +93,11 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         {
             VirtualNetwork network = site.NewNetwork();
             LockRecipe locks = site.Start(network: network).Locks;
-            LockGrant before = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant before = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", before.LeaseId);
             network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
 
-            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
             // A client takes send time + Waited + TTL as the end of its lease. The lease starts before the stalled reply arrives, so
             // counting the stall in Waited would make the client overestimate its lease.
@@ -108,10 +108,10 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task Lease_outlives_the_session_and_the_instance_that_granted_it()
     {
         Coordination granting = _instances.Start();
-        LockGrant held = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try, default));
         await granting.DisposeAsync();
 
-        LockGrant? renewed = await _instances.Start().Locks.RenewAsync("report", held.LeaseId, null, default);
+        LeaseGrant? renewed = await _instances.Start().Locks.RenewAsync("report", held.LeaseId, null, default);
 
         Assert.Equal(held.FencingToken, renewed?.FencingToken);
     }
@@ -125,7 +125,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
             var clock = new FaultyClock(site.Clock);
             await using var instance = new Coordination(site.Options(), clock, NullLoggerFactory.Instance);
             var ttl = TimeSpan.FromSeconds(2);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
 
             clock.WallClockError = TimeSpan.FromHours(hours);
 
@@ -146,27 +146,27 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => site.Start())];
-            LockGrant held = await TestInstances.GrantedAsync(
+            LeaseGrant held = await TestInstances.GrantedAsync(
                 instances[0].Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
             );
-            using Subscription<LockEvent> events = await instances[0].Locks.ListenAsync("report", null, default);
-            Assert.Equal(LockEventType.Resync, Assert.Single(await events.ReadAsync(TimeSpan.FromMinutes(1), default)).Type);
+            using Subscription<LeaseEvent> events = await instances[0].Locks.ListenAsync("report", null, default);
+            Assert.Equal(LeaseEventType.Resync, Assert.Single(await events.ReadAsync(TimeSpan.FromMinutes(1), default)).Type);
             Task<AcquireResult>[] waiting = [.. instances.Select(instance => instance.Locks.AcquireAsync("report", s_wait, default))];
 
-            LockGrant next = await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
+            LeaseGrant next = await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
 
             Assert.True(next.FencingToken > held.FencingToken);
-            var ends = new List<LockEvent>();
+            var ends = new List<LeaseEvent>();
             while (!ends.Exists(end => end.FencingToken == held.FencingToken))
             {
-                IReadOnlyList<LockEvent> told = await Eventually.CompletesAsync(
+                IReadOnlyList<LeaseEvent> told = await Eventually.CompletesAsync(
                     "the end is reported",
                     events.ReadAsync(TimeSpan.FromMinutes(1), default)
                 );
-                ends.AddRange(told.Where(change => change.Type is LockEventType.Expired or LockEventType.Released));
+                ends.AddRange(told.Where(change => change.Type is LeaseEventType.Expired or LeaseEventType.Released));
             }
 
-            Assert.Equal(LockEventType.Expired, Assert.Single(ends).Type);
+            Assert.Equal(LeaseEventType.Expired, Assert.Single(ends).Type);
             Assert.Equal(2, waiting.Count(waiter => !waiter.IsCompleted));
         });
 
@@ -174,7 +174,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task Fencing_token_cannot_be_used_as_a_lease_id()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         string token = held.FencingToken.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
         Assert.Null(await locks.RenewAsync("report", token, null, default));

@@ -52,7 +52,7 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
-            LockGrant renewed = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant renewed = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("abandoned", s_try, default));
             await site.PassAsync(age * s_second);
             if (isSilent)
@@ -81,7 +81,7 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination cutOff, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
             Task<AcquireResult> waiting = cutOff.Locks.AcquireAsync("a", s_wait with { Wait = 2 * s_second }, default);
             await site.PassAsync(s_second);
             Disconnect(network, 8 * s_second);
@@ -119,7 +119,7 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
             using var hangUp = new CancellationTokenSource();
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), hangUp.Token)).AsTask();
             await site.PassAsync(s_second);
@@ -146,14 +146,14 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await site.PassAsync(s_second);
             network.Stall(20 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
             TimeSpan retried = site.Now;
-            LockGrant grant = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", Keyed(), default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", Keyed(), default));
 
             Assert.InRange(site.Now - retried, TimeSpan.Zero, s_second);
             await site.PassAsync(40 * s_second);
@@ -166,7 +166,7 @@ public sealed class LeaseOutageTests
         Scenario.RunAsync(async site =>
         {
             (Coordination thawed, Coordination healthy) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
             Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
             await site.PassAsync(s_second);
             using var hangUp = new CancellationTokenSource(s_second, site.Clock);
@@ -184,7 +184,7 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await site.PassAsync(s_second);
             network.Stall(20 * s_second);
@@ -215,14 +215,14 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination dead, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
             Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await site.PassAsync(s_second);
             Disconnect(network, 600 * s_second);
             await site.PassAsync(15 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
-            LockGrant next = await TestInstances.GrantedAsync(
+            LeaseGrant next = await TestInstances.GrantedAsync(
                 healthy.Locks.AcquireAsync("a", s_wait with { Wait = 15 * s_second }, default)
             );
             await healthy.Locks.ReleaseAsync("a", next.LeaseId);
@@ -237,7 +237,7 @@ public sealed class LeaseOutageTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination cutOff, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
             Task original = cutOff.Locks.AcquireAsync("a", Keyed(), default);
             await site.PassAsync(s_second);
             Disconnect(network, 7 * s_second);
@@ -258,7 +258,7 @@ public sealed class LeaseOutageTests
             VirtualNetwork network = site.NewNetwork();
             (Coordination slow, Coordination healthy) = (site.Start(network: network), site.Start());
             AcquireOptions options = s_try with { MaxHold = maxHold * s_second };
-            LockGrant held = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("a", options, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("a", options, default));
             await site.PassAsync(20 * s_second);
             network.Stall(1.2 * s_second);
             network.Cut();

@@ -35,7 +35,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         {
             await using Coordination here = site.StartWithoutUpkeep();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
-            LockGrant before = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
+            LeaseGrant before = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
             await sweep.RunAsync(default);
             await using (Coordination there = site.StartWithoutUpkeep())
             {
@@ -69,7 +69,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [Fact]
     public async Task Lease_released_by_another_instance_is_no_longer_tracked()
     {
-        LockGrant lease = await TestInstances.GrantedAsync(_here.Locks.AcquireAsync("report", s_long, default));
+        LeaseGrant lease = await TestInstances.GrantedAsync(_here.Locks.AcquireAsync("report", s_long, default));
         string holder = $"/lockservice/locks/report/{Assert.Single(await _here.Direct.ContendersAsync("report"))}";
         LeaseRefresh refresh = _here.Get<LeaseRefresh>();
         await refresh.RefreshAsync(TimeSpan.Zero, default);
@@ -190,8 +190,8 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 table.Observe($"/lockservice/locks/other/{i}", 0, s_long.Ttl, here.Get<IExpiryHandler>());
             }
 
-            LockGrant brief = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("brief", s_short, default));
-            LockGrant lasting = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("lasting", s_long, default));
+            LeaseGrant brief = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("brief", s_short, default));
+            LeaseGrant lasting = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("lasting", s_long, default));
 
             Assert.NotNull(ContentOf(brief));
             Assert.Null(ContentOf(lasting));
@@ -199,7 +199,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             await here.Locks.ReleaseAsync("lasting", lasting.LeaseId);
             await site.Observer.QueueIsAsync("lasting", 0);
 
-            object? ContentOf(LockGrant grant) => table.Known(Lease.Parse("/lockservice", grant.LeaseId)!.Path)!.Value.Content;
+            object? ContentOf(LeaseGrant grant) => table.Known(Lease.Parse("/lockservice", grant.LeaseId)!.Path)!.Value.Content;
         });
 
     private Task<TestInstance> ThereAsync() => TestInstance.StartAsync(zooKeeper, _here.Chroot);

@@ -80,7 +80,7 @@ public sealed class LeaseTimesTests
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
-            LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
+            LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
             // After this wait, the lease has two minutes left, and the instance has saved its remaining time in ZooKeeper.
             await site.PassAsync(s_held.Ttl * 0.8);
             network.Refuse(TimeSpan.FromMinutes(1));
@@ -95,7 +95,7 @@ public sealed class LeaseTimesTests
         Scenario.RunAsync(async site =>
         {
             Coordination first = site.Start();
-            LockGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
+            LeaseGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
             await site.PassAsync(s_held.Ttl * 0.8);
             await first.DisposeAsync();
             VirtualNetwork network = site.NewNetwork();
@@ -135,12 +135,12 @@ public sealed class LeaseTimesTests
         Scenario.RunAsync(async site =>
         {
             Coordination first = site.Start();
-            LockGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
+            LeaseGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
             await site.PassAsync(s_held.Ttl / 2);
             await first.DisposeAsync();
             Coordination second = site.Start();
 
-            LockGrant? renewed = await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default);
+            LeaseGrant? renewed = await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default);
             await site.PassAsync(s_held.Ttl * 0.9);
 
             Assert.Equal(s_held.Ttl, renewed?.Ttl);

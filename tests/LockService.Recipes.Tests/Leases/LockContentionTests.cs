@@ -30,7 +30,7 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                 {
                     for (int i = 0; i < cycles; i++)
                     {
-                        LockGrant grant = await TestInstances.GrantedAsync(
+                        LeaseGrant grant = await TestInstances.GrantedAsync(
                             locks[client % 2]
                                 .AcquireAsync(
                                     "hot",
@@ -178,7 +178,7 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                     LockMode mode = client % 4 == 0 ? LockMode.Exclusive : LockMode.Shared;
                     for (int i = 0; i < 10; i++)
                     {
-                        LockGrant grant = await TestInstances.GrantedAsync(
+                        LeaseGrant grant = await TestInstances.GrantedAsync(
                             locks[client % 2]
                                 .AcquireAsync(
                                     "mixed",

@@ -28,30 +28,30 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         {
             LockRecipe locks = site.Start().Locks;
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
             Task<AcquireResult> waiting = other.AcquireAsync("report", s_wait, default);
             await site.Observer.IsClosedAsync("report");
             TimeSpan closed = site.Now - TimeSpan.FromMilliseconds(20);
 
             var refused = Assert.IsType<AcquireResult.Held>(await other.AcquireAsync("report", s_try, default));
-            LockState state = await locks.GetAsync("report", default);
+            LeaseResourceState state = await locks.GetAsync("report", default);
 
             Assert.Empty(refused.State.Holders);
             Assert.InRange(refused.RetryAfter, TimeSpan.FromMilliseconds(1), s_delay);
             Assert.Empty(state.Holders);
-            Assert.InRange(state.Closed!.Value, s_delay - TimeSpan.FromMilliseconds(50), s_delay);
+            Assert.InRange(state.RemainingDelay!.Value, s_delay - TimeSpan.FromMilliseconds(50), s_delay);
             Assert.Equal(1, state.QueueLength);
-            LockGrant next = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant next = await TestInstances.GrantedAsync(waiting);
             site.AssertTook(closed, s_delay);
             Assert.True(next.FencingToken > held.FencingToken);
-            Assert.Null((await locks.GetAsync("report", default)).Closed);
+            Assert.Null((await locks.GetAsync("report", default)).RemainingDelay);
         });
 
     [Fact]
     public async Task Release_starts_no_lock_delay()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(
+        LeaseGrant held = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default)
         );
 
@@ -65,7 +65,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(
+            LeaseGrant held = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10), Ttl = TimeSpan.FromSeconds(1) }, default)
             );
 
@@ -115,18 +115,18 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
-            LockGrant first = await TestInstances.GrantedAsync(
+            LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared, LockDelay = TimeSpan.FromMinutes(10) }, default)
             );
-            LockGrant second = await TestInstances.GrantedAsync(
+            LeaseGrant second = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)
             );
             await site.Observer.IsClosedAsync("report");
 
-            LockState state = await locks.GetAsync("report", default);
+            LeaseResourceState state = await locks.GetAsync("report", default);
 
             Assert.Equal(second.FencingToken, Assert.Single(state.Holders).FencingToken);
-            Assert.NotNull(state.Closed);
+            Assert.NotNull(state.RemainingDelay);
             Assert.NotNull(await locks.RenewAsync("report", second.LeaseId, null, default));
             Assert.True(await locks.VerifyAsync("report", second.FencingToken, default));
             Assert.False(await locks.VerifyAsync("report", first.FencingToken, default));

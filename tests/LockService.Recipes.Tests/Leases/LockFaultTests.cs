@@ -62,7 +62,7 @@ public sealed class LockFaultTests
             await site.PassAsync(s_moment);
             network.Strike(fault, kind);
 
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
 
             Assert.False(network.IsFaultWaiting);
             await HeldOnlyByAsync(site, grant);
@@ -76,7 +76,7 @@ public sealed class LockFaultTests
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await Eventually.TrueAsync("the fault struck", () => !network.IsFaultWaiting);
@@ -84,7 +84,7 @@ public sealed class LockFaultTests
 
             await other.ReleaseAsync("report", held.LeaseId);
 
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.True(grant.FencingToken > held.FencingToken);
             await HeldOnlyByAsync(site, grant);
         });
@@ -97,14 +97,14 @@ public sealed class LockFaultTests
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
             network.Strike(fault, kind);
 
             await other.ReleaseAsync("report", held.LeaseId);
 
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.False(network.IsFaultWaiting);
             Assert.True(grant.FencingToken > held.FencingToken);
             await HeldOnlyByAsync(site, grant);
@@ -117,7 +117,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
             network.Strike(fault, kind);
@@ -125,7 +125,7 @@ public sealed class LockFaultTests
             Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
 
             Assert.False(network.IsFaultWaiting);
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.True(grant.FencingToken > held.FencingToken);
             await HeldOnlyByAsync(site, grant);
             Assert.True(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
@@ -137,7 +137,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(s_patient, network);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
             network.CutBeforeForwarding(RequestKind.Multi);
@@ -147,7 +147,7 @@ public sealed class LockFaultTests
 
             // The instance's session has expired, which would allow other instances to remove its waiter. There is no other instance here,
             // so the waiter is still queued and receives the lock.
-            LockGrant next = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant next = await TestInstances.GrantedAsync(waiting);
             Assert.Equal(next.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
         });
 
@@ -162,7 +162,7 @@ public sealed class LockFaultTests
             network.Refuse(s_expired);
             TimeSpan came = site.Now;
 
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
 
             Assert.False(network.IsFaultWaiting);
             Assert.True(site.Now - came > s_expired);
@@ -175,7 +175,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(s_patient, network);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
             network.DropNextReply(RequestKind.Multi);
@@ -183,7 +183,7 @@ public sealed class LockFaultTests
 
             Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
 
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
             Assert.True(grant.FencingToken > held.FencingToken);
         });
@@ -194,7 +194,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
             await site.PassAsync(s_moment);
@@ -219,7 +219,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
             Assert.True(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
@@ -236,7 +236,7 @@ public sealed class LockFaultTests
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            LockGrant grant = await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
             Assert.NotNull(await instance.Locks.RenewAsync("report", grant.LeaseId, null, default));
@@ -252,14 +252,14 @@ public sealed class LockFaultTests
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(s_patient, network);
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.Observer.QueueIsAsync("report", 2);
             network.Stall(s_expired);
 
             await site.Observer.QueueIsAsync("report", 1);
             await other.ReleaseAsync("report", held.LeaseId);
-            LockGrant next = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant next = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
             Assert.Equal(next.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
@@ -311,7 +311,7 @@ public sealed class LockFaultTests
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(o => o with { SessionTimeout = TimeSpan.FromSeconds(60) }, network);
             var ttl = TimeSpan.FromSeconds(6);
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
             network.Refuse(ttl * 2);
             network.Cut();
             await site.PassAsync(ttl * 2);
@@ -330,7 +330,7 @@ public sealed class LockFaultTests
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
             var deadline = TimeSpan.FromSeconds(2.5);
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Refuse(deadline * 5);
             network.Cut();
             await Eventually.TrueAsync("the loss is noticed", () => !instance.Status.Connected);
@@ -355,6 +355,6 @@ public sealed class LockFaultTests
             Assert.Empty(await site.Observer.ContendersAsync("other"));
         });
 
-    private static async Task HeldOnlyByAsync(VirtualSite site, LockGrant grant) =>
+    private static async Task HeldOnlyByAsync(VirtualSite site, LeaseGrant grant) =>
         Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
 }

@@ -47,11 +47,11 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
             LockRecipe locks = instance.Locks;
-            LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", first.LeaseId);
             int before = network.Requests;
 
-            LockGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", second.LeaseId);
 
             Assert.Equal(2, network.Requests - before);
@@ -66,11 +66,11 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
             LockRecipe locks = instance.Locks;
-            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             int before = network.Requests;
 
-            LockGrant? once = await locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
-            LockGrant? again = await locks.RenewAsync("report", grant.LeaseId, null, default);
+            LeaseGrant? once = await locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
+            LeaseGrant? again = await locks.RenewAsync("report", grant.LeaseId, null, default);
 
             Assert.Equal(2, network.Requests - before);
             Assert.Equal((grant.FencingToken, TimeSpan.FromSeconds(60)), (once!.FencingToken, once.Ttl));
@@ -82,9 +82,9 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await one.ReleaseAsync("report", first.LeaseId);
-        LockGrant second = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try, default));
+        LeaseGrant second = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try, default));
 
         var refused = Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try, default));
 
@@ -96,9 +96,9 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await two.ReleaseAsync("report", first.LeaseId);
-        LockGrant second = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try with { Owner = "the second" }, default));
+        LeaseGrant second = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try with { Owner = "the second" }, default));
 
         Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -112,10 +112,10 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Free_lock_is_granted_by_another_instance_without_queueing()
     {
         LockRecipe one = _instances.Start().Locks;
-        LockGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await one.ReleaseAsync("report", first.LeaseId);
 
-        LockGrant second = await TestInstances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_wait, default));
+        LeaseGrant second = await TestInstances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_wait, default));
 
         // The fencing token is the zxid of the grant. The same transaction created the lock's znode, so no earlier write queued the client
         // as a waiter.
@@ -127,7 +127,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
             await site.Observer.QueueIsAsync("report", 4);
 
@@ -152,7 +152,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Release_grants_all_readers_at_the_front_of_the_queue()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult>[] readers =
         [
             .. Enumerable.Range(0, 5).Select(_ => locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default)),
@@ -163,7 +163,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         await locks.ReleaseAsync("report", held.LeaseId);
 
-        LockGrant[] reading = await Task.WhenAll(readers.Select(TestInstances.GrantedAsync));
+        LeaseGrant[] reading = await Task.WhenAll(readers.Select(TestInstances.GrantedAsync));
         Assert.False(writer.IsCompleted);
         await Task.WhenAll(reading.Select(grant => locks.ReleaseAsync("report", grant.LeaseId)));
         Assert.True((await TestInstances.GrantedAsync(writer)).FencingToken > reading.Max(grant => grant.FencingToken));
@@ -174,7 +174,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = two.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
         Task<AcquireResult> second = one.AcquireAsync("report", s_wait, default);
@@ -193,14 +193,14 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Idempotency_record_is_written_together_with_its_grant()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("taken") }, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("taken") }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Key = Key("waited") }, default);
         await _instances.QueueIsAsync("report", 2);
 
         await locks.ReleaseAsync("report", held.LeaseId);
 
-        LockGrant granted = await TestInstances.GrantedAsync(waiting);
-        foreach ((string key, LockGrant grant) in new[] { ("taken", held), ("waited", granted) })
+        LeaseGrant granted = await TestInstances.GrantedAsync(waiting);
+        foreach ((string key, LeaseGrant grant) in new[] { ("taken", held), ("waited", granted) })
         {
             Assert.Contains(grant.LeaseId, await TextAsync(PathOf(key)));
         }
@@ -214,7 +214,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
         await instance.Locks.AcquireAsync("other", s_try with { Key = Key("used") }, default);
-        LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
         Lease lease = Lease.Parse("/lockservice", held.LeaseId)!;
         var records = new List<IdempotencyRecord>();
 

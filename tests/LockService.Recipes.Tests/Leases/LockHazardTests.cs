@@ -131,7 +131,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 o => o with { SessionTimeout = TimeSpan.FromSeconds(6), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
             network.Stall(TimeSpan.FromSeconds(4.5));
             await site.PassAsync(TimeSpan.FromSeconds(3.9));
             Assert.True(instance.Status.Connected, "the silence was noticed at once");

@@ -43,7 +43,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         {
             LockRecipe locks = site.Start().Locks;
 
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
             );
 
@@ -55,7 +55,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task Lease_at_the_highest_znode_version_cannot_be_renewed_and_expires()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-        LockGrant grant;
+        LeaseGrant grant;
         string path;
         NodeData node;
         await using (TestInstance maker = await TestInstance.StartAsync(server, ""))
@@ -91,7 +91,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Scenario.RunAsync(async site =>
         {
             (LockRecipe locks, LockRecipe other) = (site.Start().Locks, site.Start().Locks);
-            LockGrant first = await TestInstances.GrantedAsync(
+            LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default)
             );
             Task<AcquireResult> waiting = other.AcquireAsync(
@@ -117,7 +117,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Scenario.RunAsync(async site =>
         {
             LockRecipe[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
-            LockGrant? grant = await TestInstances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
+            LeaseGrant? grant = await TestInstances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
             string leaseId = grant.LeaseId;
             TimeSpan begin = site.Now;
             for (int i = 1; grant is not null; i++)
@@ -144,14 +144,14 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Scenario.RunAsync(async site =>
         {
             LockRecipe one = site.Start().Locks;
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(3) }, default)
             );
             var age = TimeSpan.FromSeconds(1.5);
             await site.PassAsync(age);
             await one.RenewAsync("report", grant.LeaseId, null, default);
 
-            LockGrant? renewed = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
+            LeaseGrant? renewed = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
 
             Assert.InRange(renewed!.Ttl, s_limited.MaxHold!.Value - age - s_moment, s_limited.MaxHold!.Value - age);
         });
@@ -161,13 +161,13 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Scenario.RunAsync(async site =>
         {
             LockRecipe one = site.Start().Locks;
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(4) }, default)
             );
             await site.PassAsync(TimeSpan.FromSeconds(2.5));
-            LockGrant? promised = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+            LeaseGrant? promised = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
 
-            LockGrant? renewed = await one.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+            LeaseGrant? renewed = await one.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
 
             Assert.InRange(promised!.Ttl, TimeSpan.FromSeconds(4) - s_moment, TimeSpan.FromSeconds(4));
             Assert.InRange(renewed!.Ttl, TimeSpan.FromSeconds(1.5) - s_moment, TimeSpan.FromSeconds(1.5));
@@ -182,14 +182,14 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         {
             LockRecipe locks = site.Start().Locks;
             AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = TestKeys.Request("a") };
-            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", options, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", options, default));
             TimeSpan begin = site.Now;
             if (ofRenewal)
             {
                 await locks.RenewAsync("report", grant.LeaseId, null, default);
             }
 
-            LockGrant? again;
+            LeaseGrant? again;
             do
             {
                 await site.PassAsync(s_pause);
@@ -213,13 +213,13 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     {
         LockRecipe locks = _instances.Start().Locks;
         LockRecipe other = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(
+        LeaseGrant held = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2) }, default)
         );
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("report", 2);
 
-        LockGrant again = await TestInstances.GrantedAsync(
+        LeaseGrant again = await TestInstances.GrantedAsync(
             other.AcquireAsync("report", s_try with { Owner = "inner", LeaseId = held.LeaseId }, default)
         );
 
@@ -235,9 +235,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task Reacquire_can_extend_the_ttl()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
-        LockGrant again = await TestInstances.GrantedAsync(
+        LeaseGrant again = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2), LeaseId = held.LeaseId }, default)
         );
 
@@ -249,9 +249,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task Reacquire_fails_if_the_lease_has_ended_belongs_to_another_lock_or_has_another_mode()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant ended = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant ended = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         await locks.ReleaseAsync("report", ended.LeaseId);
-        LockGrant other = await TestInstances.GrantedAsync(locks.AcquireAsync("other", s_try with { Mode = LockMode.Shared }, default));
+        LeaseGrant other = await TestInstances.GrantedAsync(locks.AcquireAsync("other", s_try with { Mode = LockMode.Shared }, default));
 
         Assert.IsType<AcquireResult.Ended>(await locks.AcquireAsync("report", s_try with { LeaseId = ended.LeaseId }, default));
         Assert.IsType<AcquireResult.Ended>(await locks.AcquireAsync("report", s_try with { LeaseId = other.LeaseId }, default));
@@ -270,7 +270,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task Reacquire_with_a_lost_reply_renews_once(bool keyed)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
         AcquireOptions again = s_try with { LeaseId = held.LeaseId };
         int version = (await instance.Direct.HolderAsync("report")).Version;
         Task struck = instance.Proxy.DropNextReply(RequestKind.Multi);
@@ -290,7 +290,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     /// Runs a renewal and returns null, as for a lost lease, if its outcome is unknown. Near the maximum hold time so little TTL is left
     /// that a reply can take more than half of it, which is reported as an unknown outcome.
     /// </summary>
-    private static async Task<LockGrant?> LateIsNoneAsync(Func<Task<LockGrant?>> call)
+    private static async Task<LeaseGrant?> LateIsNoneAsync(Func<Task<LeaseGrant?>> call)
     {
         try
         {

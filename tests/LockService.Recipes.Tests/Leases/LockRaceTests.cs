@@ -29,7 +29,7 @@ public sealed class LockRaceTests
         {
             await using Coordination observing = site.StartWithoutUpkeep();
             Coordination renewing = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_try, default));
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
             SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
             Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
@@ -40,7 +40,7 @@ public sealed class LockRaceTests
                     .Get<LeaseTerminator>()
                     .EndAsync(
                         lease,
-                        new LeaseEnd(lease.Node, LockEventType.Expired, seen.Version),
+                        new LeaseEnd(lease.Node, LeaseEventType.Expired, seen.Version),
                         observing.Get<CommitPipelines>().NewDeadline()
                     )
             );
@@ -137,7 +137,7 @@ public sealed class LockRaceTests
         {
             await using Coordination stale = site.StartWithoutUpkeep();
             Coordination other = site.Start();
-            LockGrant first = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("read", s_try with { Owner = "first" }, default));
+            LeaseGrant first = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("read", s_try with { Owner = "first" }, default));
             await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("written", s_try, default));
             await other.Locks.ReleaseAsync("read", first.LeaseId);
             await TestInstances.GrantedAsync(other.Locks.AcquireAsync("read", s_try with { Owner = "second" }, default));
@@ -170,7 +170,7 @@ public sealed class LockRaceTests
         {
             VirtualNetwork far = site.NewNetwork();
             await using Coordination stale = site.StartWithoutUpkeep(network: far);
-            LockGrant grant = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("l", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("l", s_try, default));
             await site.Start().Locks.ReleaseAsync("l", grant.LeaseId);
             far.Latency = TimeSpan.FromMilliseconds(200);
             TimeSpan sent = site.Now;
@@ -185,21 +185,21 @@ public sealed class LockRaceTests
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(12, latencyMs: 0.1);
-            LockGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("report", new() { Owner = "me" }, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("report", new() { Owner = "me" }, default));
             foreach (Coordination instance in instances)
             {
                 await RenewAsync(instance);
             }
 
             TimeSpan start = site.Now;
-            LockGrant?[] renewed = await Task.WhenAll(instances.Select(RenewAsync));
+            LeaseGrant?[] renewed = await Task.WhenAll(instances.Select(RenewAsync));
 
             // One renewal wins each round, so the last one needs twelve attempts of 1 ms in virtual time. A backoff would add at least
             // 10 ms to each attempt after the fourth.
             Assert.All(renewed, Assert.NotNull);
             Assert.InRange((site.Now - start).TotalMilliseconds, 0, 25);
 
-            Task<LockGrant?> RenewAsync(Coordination instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
+            Task<LeaseGrant?> RenewAsync(Coordination instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
         });
 
     [Fact]
@@ -209,7 +209,7 @@ public sealed class LockRaceTests
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
             Coordination other = site.Start();
-            LockGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_wait, default);
             await site.PassAsync(TimeSpan.FromSeconds(5));
             int begun = instance.Get<RemoteGrantWatcher>().WatchCount;
@@ -239,13 +239,13 @@ public sealed class LockRaceTests
         VirtualNetwork network = site.NewNetwork();
         Coordination dying = site.StartWithoutUpkeep(network: network);
         // Warm up: the first grant to another instance creates the parent znodes that later grants need.
-        LockGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_try, default));
         Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_wait, default);
         await site.PassAsync(TimeSpan.FromSeconds(1));
         await dying.Locks.ReleaseAsync("other", first.LeaseId);
         await TestInstances.GrantedAsync(second);
 
-        LockGrant held = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("l", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("l", s_try, default));
         Task<AcquireResult>[] readers =
         [
             .. Enumerable.Range(0, count).Select(_ => staying.Locks.AcquireAsync("l", s_wait with { Mode = LockMode.Shared }, default)),

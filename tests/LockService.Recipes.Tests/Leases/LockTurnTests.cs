@@ -48,7 +48,7 @@ public sealed class LockTurnTests
 
             async Task CycleAsync(Coordination instance)
             {
-                LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
                 grants.Add(site.Now);
                 await instance.Locks.ReleaseAsync("a", grant.LeaseId);
             }
@@ -66,7 +66,7 @@ public sealed class LockTurnTests
             await WhileBusyAsync(site, near, s_wait, () => Task.WhenAll(
                     far.Select(async instance =>
                     {
-                        LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
+                        LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
                         Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId));
                     })
                 ));
@@ -77,7 +77,7 @@ public sealed class LockTurnTests
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, LatencyMs);
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default)
             );
 
@@ -100,7 +100,7 @@ public sealed class LockTurnTests
                 {
                     while (!isOver)
                     {
-                        LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
+                        LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
                         await instance.Locks.ReleaseAsync("a", grant.LeaseId);
                     }
                 })

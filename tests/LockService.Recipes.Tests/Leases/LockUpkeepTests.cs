@@ -61,7 +61,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMilliseconds(500) }, default)
             );
             await site.Observer.QueueIsAsync("report", 0);
@@ -76,9 +76,9 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant grant = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
-        LockGrant?[] renewals = await Task.WhenAll(
+        LeaseGrant?[] renewals = await Task.WhenAll(
             Enumerable
                 .Range(0, 20)
                 .Select(i => (i % 2 == 0 ? one : two).RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(40), default))
@@ -97,7 +97,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                     .Range(0, 500)
                     .Select(async i =>
                     {
-                        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync($"once-{i}", s_try, default));
+                        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync($"once-{i}", s_try, default));
                         await locks.ReleaseAsync($"once-{i}", grant.LeaseId);
                     })
             );
@@ -129,7 +129,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
         for (int i = 0; i < 200; i++)
         {
-            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             Assert.True(await locks.ReleaseAsync("report", grant.LeaseId));
         }
 

@@ -131,7 +131,7 @@ public sealed class LongQueueTests
             Coordination near = site.Start(options => options with { PageEntries = 2 });
             Coordination far = site.StartDistant(1, latencyMs: 20)[0];
             await far.Locks.GetAsync("l", default);
-            Task<LockState> reading = far.Locks.GetAsync("l", default);
+            Task<LeaseResourceState> reading = far.Locks.GetAsync("l", default);
 
             await Task.WhenAll(
                 Enumerable
@@ -140,7 +140,7 @@ public sealed class LongQueueTests
                     {
                         while (!reading.IsCompleted)
                         {
-                            LockGrant grant = await TestInstances.GrantedAsync(
+                            LeaseGrant grant = await TestInstances.GrantedAsync(
                                 near.Locks.AcquireAsync("l", Options(i) with { Key = null }, default)
                             );
                             await site.PassAsync(s_second / 500);
@@ -177,7 +177,7 @@ public sealed class LongQueueTests
             await using Coordination first = site.StartWithoutUpkeep(options => options with { PageEntries = 2 });
             await first.Locks.AcquireAsync("l", Options(0) with { Mode = LockMode.Shared }, default);
             await first.Locks.AcquireAsync("l", Options(1) with { Mode = LockMode.Shared }, default);
-            LockGrant last = await TestInstances.GrantedAsync(
+            LeaseGrant last = await TestInstances.GrantedAsync(
                 first.Locks.AcquireAsync("l", Options(2) with { Mode = LockMode.Shared }, default)
             );
             await first.Locks.ReleaseAsync("l", last.LeaseId);
@@ -205,7 +205,7 @@ public sealed class LongQueueTests
 
             for (int i = 0; i < handovers; i++)
             {
-                LockGrant grant = await TestInstances.GrantedAsync(requests[i]);
+                LeaseGrant grant = await TestInstances.GrantedAsync(requests[i]);
                 Assert.True(await releasing.Locks.ReleaseAsync("l", grant.LeaseId));
                 await requests[i + 1];
                 if (i < Handovers)
@@ -226,7 +226,7 @@ public sealed class LongQueueTests
             VirtualNetwork[] networks = [site.NewNetwork(), site.NewNetwork()];
             (Coordination going, Coordination staying) = (site.Start(network: networks[0]), site.Start(network: networks[1]));
             using var connections = new CancellationTokenSource();
-            LockGrant held = await TestInstances.GrantedAsync((await EnqueueAsync(site, going, waiters, connections.Token))[0]);
+            LeaseGrant held = await TestInstances.GrantedAsync((await EnqueueAsync(site, going, waiters, connections.Token))[0]);
             Task<AcquireResult> last = staying.Locks.AcquireAsync("l", Options(waiters + 1), default);
             await site.PassAsync(s_second);
 

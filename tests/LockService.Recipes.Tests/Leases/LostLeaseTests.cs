@@ -37,7 +37,7 @@ public sealed class LostLeaseTests
             await using (Coordination granting = site.StartWithoutUpkeep())
             {
                 AcquireOptions options = s_holder with { LockDelay = TimeSpan.FromSeconds(lockDelay) };
-                LockGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", options, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", options, default));
                 if (renewedTtl > 0)
                 {
                     Assert.NotNull(await granting.Locks.RenewAsync("x", grant.LeaseId, TimeSpan.FromSeconds(renewedTtl), default));
@@ -59,7 +59,7 @@ public sealed class LostLeaseTests
         Scenario.RunAsync(async site =>
         {
             await using Coordination granting = site.StartWithoutUpkeep();
-            LockGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             await site.PassAsync(s_ttl * 0.9);
             await using (Coordination renewing = site.StartWithoutUpkeep())
             {
@@ -79,7 +79,7 @@ public sealed class LostLeaseTests
         {
             await using Coordination slow = site.StartWithoutUpkeep();
             await using Coordination other = site.StartWithoutUpkeep();
-            LockGrant grant = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("x", s_holder, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("x", s_holder, default));
             string path = Lease.Parse("/lockservice", grant.LeaseId)!.Path;
             NodeData beforeRenewal = (await site.Observer.GetDataAsync(path))!;
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
@@ -101,7 +101,7 @@ public sealed class LostLeaseTests
         {
             await using Coordination granting = site.StartWithoutUpkeep();
             Coordination other = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
             await site.PassAsync(s_ttl / 2);
             await LoseAsync(site, "x");
@@ -142,7 +142,7 @@ public sealed class LostLeaseTests
     public Task Holder_can_neither_renew_nor_release_its_lost_lease_but_a_force_release_frees_the_lock() =>
         Scenario.RunAsync(async site =>
         {
-            LockGrant grant;
+            LeaseGrant grant;
             await using (Coordination granting = site.StartWithoutUpkeep())
             {
                 grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));

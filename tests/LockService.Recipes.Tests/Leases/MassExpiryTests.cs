@@ -37,8 +37,8 @@ public sealed class MassExpiryTests
             // granted later, so they are at the end of that backlog.
             await AcquireManyAsync(granting, 4_000);
             await AcquireOneOfEachKindAsync(granting);
-            LockGrant verified = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("verified", s_dead, default));
-            LockGrant inspected = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("inspected", s_dead, default));
+            LeaseGrant verified = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("verified", s_dead, default));
+            LeaseGrant inspected = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("inspected", s_dead, default));
             TimeSpan expiry = site.Now + s_ttl;
             network.Latency = TimeSpan.FromMilliseconds(15);
 
@@ -118,7 +118,7 @@ public sealed class MassExpiryTests
             Coordination instance = site.Start(network: network);
             await AcquireManyAsync(instance, leases);
             TimeSpan expiry = site.Now + s_ttl;
-            LockGrant alive = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("alive", s_try, default));
+            LeaseGrant alive = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("alive", s_try, default));
             network.Latency = TimeSpan.FromMilliseconds(2);
             await site.PassAsync(expiry - site.Now);
 

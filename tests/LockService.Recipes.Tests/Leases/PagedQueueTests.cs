@@ -60,7 +60,7 @@ public sealed class PagedQueueTests
             await Task.WhenAll(restored.Select(instance => instance.Layout));
 
             Assert.Empty((await restored[0].Locks.ListAsync("", "", 10, default)).Items);
-            LockGrant grant = await TestInstances.GrantedAsync(restored[1].Locks.AcquireAsync("l", s_try, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(restored[1].Locks.AcquireAsync("l", s_try, default));
             await restored[0].Locks.ReleaseAsync("l", grant.LeaseId);
             await site.PassAsync(120 * s_second);
             Assert.Empty((await site.Observer.GetChildrenAsync($"{Root}/locks"))!.Names);
@@ -72,7 +72,7 @@ public sealed class PagedQueueTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination crashing, Coordination staying) = (site.Start(network: network), site.StartDistant(1, latencyMs: 20)[0]);
-            LockGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("l", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("l", s_try, default));
             _ = Enumerable.Range(0, 600).Select(i => crashing.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
             await site.PassAsync(s_second);
             network.Refuse(TimeSpan.FromHours(1));
@@ -99,7 +99,7 @@ public sealed class PagedQueueTests
             {
                 for (int round = 0; round < 3; round++)
                 {
-                    LockGrant grant = await TestInstances.GrantedAsync(
+                    LeaseGrant grant = await TestInstances.GrantedAsync(
                         instances[client % 3].Locks.AcquireAsync("l", Waiting((client * 3) + round), default)
                     );
                     Assert.Equal(1, ++holders);

@@ -22,7 +22,7 @@ public sealed class PendingGrantTests
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
-            LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
+            LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
 
             AcquireResult[] results = await RaceAsync(locks.ReleaseAsync("l", first.LeaseId), () =>
                 locks.AcquireAsync("l", s_try, default)
@@ -90,13 +90,13 @@ public sealed class PendingGrantTests
         {
             LockRecipe locks = site.Start().Locks;
             AcquireOptions shared = s_wait with { Mode = LockMode.Shared };
-            LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
+            LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
             Task<AcquireResult> writer = locks.AcquireAsync("l", s_wait with { Wait = 2 * s_second }, default);
             await site.PassAsync(s_second);
 
-            LockGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
+            LeaseGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
 
-            LockState state = Assert.IsType<AcquireResult.Held>(await writer).State;
+            LeaseResourceState state = Assert.IsType<AcquireResult.Held>(await writer).State;
             Assert.Equal([first.FencingToken, second.FencingToken], state.Holders.Select(holder => holder.FencingToken));
         });
 
@@ -106,7 +106,7 @@ public sealed class PendingGrantTests
         {
             VirtualNetwork network = site.NewNetwork();
             LockRecipe locks = site.Start(network: network).Locks;
-            LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task leaving = locks.AcquireAsync("l", s_wait, hangUp.Token);
             await site.PassAsync(2 * s_second);

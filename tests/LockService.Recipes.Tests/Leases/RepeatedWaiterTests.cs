@@ -26,7 +26,7 @@ public sealed class RepeatedWaiterTests
         Scenario.RunAsync(async site =>
         {
             (Coordination near, Coordination far) = (site.Start(), site.StartDistant(1, latencyMs: 20)[0]);
-            LockGrant held = await TestInstances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
             using var connection = new CancellationTokenSource();
             Task<AcquireResult> broken = far.Locks.AcquireAsync("a", Keyed("ann") with { Ttl = s_second }, connection.Token);
             await site.PassAsync(s_second);
@@ -49,7 +49,7 @@ public sealed class RepeatedWaiterTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             _ = first.Locks.AcquireAsync("a", Keyed("ann"), default);
             await site.PassAsync(s_second);
             _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
@@ -77,7 +77,7 @@ public sealed class RepeatedWaiterTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("b", Keyed("ann"), connection.Token);
             await site.PassAsync(s_second);
@@ -100,7 +100,7 @@ public sealed class RepeatedWaiterTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             Task<AcquireResult> one = first.Locks.AcquireAsync("b", Keyed("ann"), default);
             await site.PassAsync(s_second);
             Task<AcquireResult> other = second.Locks.AcquireAsync("b", Keyed("ann"), default);
@@ -118,7 +118,7 @@ public sealed class RepeatedWaiterTests
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
             await site.PassAsync(s_second);
             await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", Keyed("ann", body: 1), default));
@@ -139,7 +139,7 @@ public sealed class RepeatedWaiterTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
             await site.PassAsync(2 * s_second);
             network.Stall(stalled * s_second);
@@ -176,7 +176,7 @@ public sealed class RepeatedWaiterTests
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination away, Coordination staying) = (site.Start(network: network), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
             await site.PassAsync(2 * s_second);
             network.Refuse(5 * s_second);

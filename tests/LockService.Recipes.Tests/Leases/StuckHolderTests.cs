@@ -19,7 +19,7 @@ public sealed class StuckHolderTests
         {
             (Coordination one, Coordination other) = (site.Start(), site.Start());
             AcquireOptions waiter = s_holder with { Owner = "next", Wait = TimeSpan.FromMinutes(10) };
-            LockGrant held = Assert.IsType<AcquireResult.Granted>(await one.Locks.AcquireAsync("job", s_holder, default)).Grant;
+            LeaseGrant held = Assert.IsType<AcquireResult.Granted>(await one.Locks.AcquireAsync("job", s_holder, default)).Grant;
             using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(4), site.Clock);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
                 one.Locks.AcquireAsync("job", waiter with { Key = TestKeys.Request("wait") }, timeout.Token)
@@ -39,7 +39,7 @@ public sealed class StuckHolderTests
     public Task Instance_that_never_saw_a_lease_reports_its_end_with_the_time_of_its_grant() =>
         Scenario.RunAsync(async site =>
         {
-            LockGrant held = Assert.IsType<AcquireResult.Granted>(await site.Start().Locks.AcquireAsync("job", s_holder, default)).Grant;
+            LeaseGrant held = Assert.IsType<AcquireResult.Granted>(await site.Start().Locks.AcquireAsync("job", s_holder, default)).Grant;
             await site.PassAsync(TimeSpan.FromMinutes(20));
             Coordination other = site.Start();
             List<EndedLease> ended = [];

@@ -131,8 +131,8 @@ public sealed class WaitsTests
             {
                 string one = $"one{step}";
                 string two = $"two{step}";
-                LockGrant first = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
-                LockGrant second = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
+                LeaseGrant first = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
+                LeaseGrant second = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
                 Task<AcquireResult> waiting = instance.Locks.AcquireAsync(one, For("b", seconds: 1), default);
                 await site.PassAsync(s_moment);
                 Task<WaitGraph> graph = instance.Locks.GetWaitsAsync(_ => true, default);

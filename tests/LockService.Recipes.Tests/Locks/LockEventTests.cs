@@ -15,7 +15,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-    private readonly Dictionary<Subscription<LockEvent>, Queue<LockEvent>> _unread = [];
+    private readonly Dictionary<Subscription<LeaseEvent>, Queue<LeaseEvent>> _unread = [];
     private TestInstances _instances = null!;
 
     public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zooKeeper);
@@ -27,19 +27,19 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
-        using Subscription<LockEvent> events = await listening.Locks.ListenAsync("report", null, default);
-        Assert.Equal(LockEventType.Resync, (await NextAsync(events)).Type);
+        using Subscription<LeaseEvent> events = await listening.Locks.ListenAsync("report", null, default);
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(events)).Type);
 
         listening.Proxy.Refuse();
         listening.Proxy.Cut();
-        LockGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
         listening.Proxy.Admit();
 
-        LockEvent resync = await NextAsync(events);
-        Assert.Equal(LockEventType.Resync, resync.Type);
+        LeaseEvent resync = await NextAsync(events);
+        Assert.Equal(LeaseEventType.Resync, resync.Type);
         Assert.Equal(grant.FencingToken, Assert.Single(resync.State!.Holders).FencingToken);
         await other.Locks.ReleaseAsync("report", grant.LeaseId);
-        Assert.Equal(LockEventType.Released, (await NextAsync(events)).Type);
+        Assert.Equal(LeaseEventType.Released, (await NextAsync(events)).Type);
     }
 
     [Fact]
@@ -50,12 +50,12 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             slow.Latency = TimeSpan.FromMilliseconds(20);
             Coordination listening = site.Start(network: slow);
             Coordination other = site.Start();
-            using Subscription<LockEvent> locks = await listening.Locks.ListenAsync("e", null, default);
+            using Subscription<LeaseEvent> locks = await listening.Locks.ListenAsync("e", null, default);
             using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
             await locks.ReadAsync(s_patience, default);
             await elections.ReadAsync(s_patience, default);
 
-            LockGrant hold = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
+            LeaseGrant hold = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
             await other.Locks.ReleaseAsync("e", hold.LeaseId);
             Leadership leader = await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
             await other.Elections.ResignAsync("e", leader.LeaseId);
@@ -66,7 +66,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
             await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("b"), default));
             Assert.Equal(
-                (LockEventType.Acquired, "me"),
+                (LeaseEventType.Acquired, "me"),
                 Assert.Single(await locks.ReadAsync(s_patience, default)) is var held ? (held.Type, held.Owner) : default
             );
             Assert.Equal(
@@ -84,20 +84,20 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Coordination listening = site.Start(network: slow);
             Coordination other = site.Start();
             AcquireOptions shared = s_try with { Mode = LockMode.Shared };
-            LockGrant mine = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
-            using Subscription<LockEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
+            LeaseGrant mine = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
 
-            LockGrant another = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            LeaseGrant another = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
             await other.Locks.ReleaseAsync("report", another.LeaseId);
             await other.Locks.ReleaseAsync("report", mine.LeaseId);
 
-            IReadOnlyList<LockEvent> told = [];
+            IReadOnlyList<LeaseEvent> told = [];
             while (told.Count == 0)
             {
                 told = await events!.ReadAsync(s_patience, default);
             }
 
-            Assert.Equal((LockEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
+            Assert.Equal((LeaseEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
         });
 
     [Fact]
@@ -105,34 +105,34 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
-        using Subscription<LockEvent> events = await listening.Locks.ListenAsync("report", null, default);
+        using Subscription<LeaseEvent> events = await listening.Locks.ListenAsync("report", null, default);
         await NextAsync(events);
 
         await listening.KillSessionAsync();
 
-        Assert.Equal(LockEventType.Resync, (await NextAsync(events)).Type);
-        LockGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
-        LockEvent acquired = await NextAsync(events);
-        Assert.Equal((LockEventType.Acquired, grant.FencingToken), (acquired.Type, acquired.FencingToken));
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(events)).Type);
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        LeaseEvent acquired = await NextAsync(events);
+        Assert.Equal((LeaseEventType.Acquired, grant.FencingToken), (acquired.Type, acquired.FencingToken));
     }
 
     [Fact]
     public async Task Slow_reader_receives_a_snapshot_instead_of_the_missed_events()
     {
         LockRecipe locks = _instances.Start().Locks;
-        using Subscription<LockEvent> slow = await locks.ListenAsync("report", null, default);
-        using Subscription<LockEvent> quick = await locks.ListenAsync("report", null, default);
+        using Subscription<LeaseEvent> slow = await locks.ListenAsync("report", null, default);
+        using Subscription<LeaseEvent> quick = await locks.ListenAsync("report", null, default);
         await NextAsync(slow);
         await NextAsync(quick);
         for (int seen = 0; seen < 1_100; seen += 2)
         {
-            LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-            Assert.Equal(LockEventType.Acquired, (await NextAsync(quick)).Type);
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            Assert.Equal(LeaseEventType.Acquired, (await NextAsync(quick)).Type);
             await locks.ReleaseAsync("report", grant.LeaseId);
-            Assert.Equal(LockEventType.Released, (await NextAsync(quick)).Type);
+            Assert.Equal(LeaseEventType.Released, (await NextAsync(quick)).Type);
         }
 
-        Assert.Equal(LockEventType.Resync, (await NextAsync(slow)).Type);
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(slow)).Type);
     }
 
     [Fact]
@@ -140,15 +140,15 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
-        LockGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
-        using Subscription<LockEvent>? events = await listening.Locks.ListenToLeaseAsync(grant.LeaseId, default);
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(grant.LeaseId, default);
 
         listening.Proxy.Refuse();
         listening.Proxy.Cut();
         await other.Locks.ReleaseAsync("report", grant.LeaseId);
         listening.Proxy.Admit();
 
-        Assert.Equal(LockEventType.Expired, (await NextAsync(events!)).Type);
+        Assert.Equal(LeaseEventType.Expired, (await NextAsync(events!)).Type);
         Assert.True(events!.IsOver);
     }
 
@@ -157,15 +157,15 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         LockRecipe locks = _instances.Start().Locks;
         string last;
-        using (Subscription<LockEvent> events = await locks.ListenAsync("report", null, default))
+        using (Subscription<LeaseEvent> events = await locks.ListenAsync("report", null, default))
         {
             last = (await NextAsync(events)).Id;
         }
 
         await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
-        using Subscription<LockEvent> again = await locks.ListenAsync("report", last, default);
-        Assert.Equal(LockEventType.Acquired, (await NextAsync(again)).Type);
+        using Subscription<LeaseEvent> again = await locks.ListenAsync("report", last, default);
+        Assert.Equal(LeaseEventType.Acquired, (await NextAsync(again)).Type);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         const int allowed = 20;
         LockRecipe locks = _instances.Start(change: options => options with { MaxWaiters = allowed }).Locks;
-        var open = new List<Subscription<LockEvent>>();
+        var open = new List<Subscription<LeaseEvent>>();
         for (int i = 0; i < allowed; i++)
         {
             open.Add(await locks.ListenAsync("report", null, default));
@@ -192,26 +192,26 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Draining_ends_streams()
     {
         Coordination instance = _instances.Start();
-        using Subscription<LockEvent> events = await instance.Locks.ListenAsync("report", null, default);
+        using Subscription<LeaseEvent> events = await instance.Locks.ListenAsync("report", null, default);
         await NextAsync(events);
-        Task<IReadOnlyList<LockEvent>> reading = events.ReadAsync(TimeSpan.FromMinutes(5), default);
+        Task<IReadOnlyList<LeaseEvent>> reading = events.ReadAsync(TimeSpan.FromMinutes(5), default);
 
         instance.Drain();
 
         await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the stream ends", reading));
     }
 
-    private async Task<LockEvent> NextAsync(Subscription<LockEvent> events)
+    private async Task<LeaseEvent> NextAsync(Subscription<LeaseEvent> events)
     {
-        if (!_unread.TryGetValue(events, out Queue<LockEvent>? unread))
+        if (!_unread.TryGetValue(events, out Queue<LeaseEvent>? unread))
         {
-            _unread.Add(events, unread = new Queue<LockEvent>());
+            _unread.Add(events, unread = new Queue<LeaseEvent>());
         }
 
         for (int read = 0; unread.Count == 0; read++)
         {
             Assert.True(read < 4, "nothing happens");
-            foreach (LockEvent next in await events.ReadAsync(s_patience, default))
+            foreach (LeaseEvent next in await events.ReadAsync(s_patience, default))
             {
                 unread.Enqueue(next);
             }

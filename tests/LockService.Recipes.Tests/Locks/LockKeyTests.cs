@@ -25,9 +25,9 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
 
-        LockGrant first = await GrantedAsync(one, "k");
+        LeaseGrant first = await GrantedAsync(one, "k");
         KeyedRequest request = TestKeys.Request("k", scope: "l");
-        LockGrant again = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("l", Options(request), s_never));
+        LeaseGrant again = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("l", Options(request), s_never));
 
         Assert.Equal(first with { ExpiresAt = default }, again with { ExpiresAt = default, Waited = first.Waited });
         Assert.True(request.Replayed);
@@ -41,7 +41,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Coordination two = _instances.Start();
         for (int i = 0; i < 20; i++)
         {
-            LockGrant[] grants = await Task.WhenAll(GrantedAsync(one, $"k{i}", name: $"l{i}"), GrantedAsync(two, $"k{i}", name: $"l{i}"));
+            LeaseGrant[] grants = await Task.WhenAll(GrantedAsync(one, $"k{i}", name: $"l{i}"), GrantedAsync(two, $"k{i}", name: $"l{i}"));
 
             Assert.Equal((grants[0].LeaseId, grants[0].FencingToken), (grants[1].LeaseId, grants[1].FencingToken));
             await _instances.QueueIsAsync($"l{i}", 1);
@@ -53,7 +53,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
-        LockGrant held = await GrantedAsync(one, "before");
+        LeaseGrant held = await GrantedAsync(one, "before");
         Task<AcquireResult>[] waiting =
         [
             .. new[] { one, two }.Select(instance =>
@@ -72,7 +72,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
 
         await one.Locks.ReleaseAsync("l", held.LeaseId);
 
-        LockGrant[] grants = [await TestInstances.GrantedAsync(waiting[0]), await TestInstances.GrantedAsync(waiting[1])];
+        LeaseGrant[] grants = [await TestInstances.GrantedAsync(waiting[0]), await TestInstances.GrantedAsync(waiting[1])];
         Assert.Equal((grants[0].LeaseId, grants[0].FencingToken), (grants[1].LeaseId, grants[1].FencingToken));
         await _instances.QueueIsAsync("l", 1);
     }
@@ -80,10 +80,10 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [Fact]
     public async Task Retry_at_another_instance_does_not_wait_behind_its_own_lease()
     {
-        LockGrant first = await GrantedAsync(_instances.Start(), "k", ttl: TimeSpan.FromMinutes(2));
+        LeaseGrant first = await GrantedAsync(_instances.Start(), "k", ttl: TimeSpan.FromMinutes(2));
 
         // This instance has not seen the key, so it does not read the idempotency record before it tries to join the queue.
-        LockGrant again = await GrantedAsync(_instances.Start(), "k", ttl: TimeSpan.FromMinutes(2), wait: TimeSpan.FromMinutes(2));
+        LeaseGrant again = await GrantedAsync(_instances.Start(), "k", ttl: TimeSpan.FromMinutes(2), wait: TimeSpan.FromMinutes(2));
 
         Assert.Equal((first.LeaseId, first.FencingToken), (again.LeaseId, again.FencingToken));
     }
@@ -95,7 +95,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
             Coordination one = site.Start();
             Coordination two = site.Start();
             var ttl = TimeSpan.FromSeconds(2);
-            LockGrant first = await GrantedAsync(one, "k", ttl);
+            LeaseGrant first = await GrantedAsync(one, "k", ttl);
 
             for (int i = 0; i < 5; i++)
             {
@@ -111,16 +111,16 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start();
-            LockGrant before = await GrantedAsync(instance, "before");
+            LeaseGrant before = await GrantedAsync(instance, "before");
             TimeSpan came = site.Now;
-            Task<LockGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
+            Task<LeaseGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
             await site.PassAsync(TimeSpan.FromSeconds(5));
             TimeSpan waited = site.Now - came;
             await instance.Locks.ReleaseAsync("l", before.LeaseId);
-            LockGrant first = await waiting;
+            LeaseGrant first = await waiting;
 
             TimeSpan repeated = site.Now;
-            LockGrant again = await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
+            LeaseGrant again = await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
             TimeSpan believed = repeated + again.Waited + again.Ttl;
             await instance.Locks.RenewAsync("l", first.LeaseId, null, s_never);
             TimeSpan renewed = site.Now;
@@ -138,7 +138,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
             var ttl = TimeSpan.FromMinutes(5);
-            LockGrant held = await GrantedAsync(one, "before", ttl);
+            LeaseGrant held = await GrantedAsync(one, "before", ttl);
             using var connection = new CancellationTokenSource();
             AcquireOptions options = Options(TestKeys.Request("k", scope: "l")) with { Wait = TimeSpan.FromSeconds(20), Ttl = ttl };
             Task<AcquireResult> broken = one.Locks.AcquireAsync("l", options, connection.Token);
@@ -153,11 +153,11 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
             await connection.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
             await site.PassAsync(TimeSpan.FromSeconds(9));
-            Task<LockGrant> again = GrantedAsync(elsewhere ? two : one, "k", ttl, wait: TimeSpan.FromSeconds(20));
+            Task<LeaseGrant> again = GrantedAsync(elsewhere ? two : one, "k", ttl, wait: TimeSpan.FromSeconds(20));
             await site.PassAsync(TimeSpan.FromSeconds(15));
             await one.Locks.ReleaseAsync("l", held.LeaseId);
 
-            LockGrant granted = await again;
+            LeaseGrant granted = await again;
             Assert.False(behind.IsCompleted);
             await one.Locks.ReleaseAsync("l", granted.LeaseId);
             await behind;
@@ -171,7 +171,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
-            LockGrant held = await GrantedAsync(one, "before", TimeSpan.FromMinutes(5));
+            LeaseGrant held = await GrantedAsync(one, "before", TimeSpan.FromMinutes(5));
             using var connection = new CancellationTokenSource();
             AcquireOptions Attempt(TimeSpan wait) => Options(TestKeys.Request("k", scope: "l")) with { Wait = wait };
             Task<AcquireResult> abandoned = one.Locks.AcquireAsync("l", Attempt(TimeSpan.FromMinutes(1)), connection.Token);
@@ -194,12 +194,12 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     public async Task Late_retry_does_not_shorten_a_lease_that_was_renewed_for_longer()
     {
         Coordination instance = _instances.Start();
-        LockGrant first = await GrantedAsync(instance, "k");
+        LeaseGrant first = await GrantedAsync(instance, "k");
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
 
-        LockGrant again = await GrantedAsync(instance, "k");
-        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
+        LeaseGrant again = await GrantedAsync(instance, "k");
+        LeaseGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
 
         Assert.Equal(TimeSpan.FromSeconds(60), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(60), renewed!.Ttl);
@@ -226,7 +226,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     public async Task Rejected_acquire_is_not_recorded_and_its_key_can_be_reused()
     {
         Coordination instance = _instances.Start();
-        LockGrant holder = await GrantedAsync(instance, "holder");
+        LeaseGrant holder = await GrantedAsync(instance, "holder");
         Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("l", Options(TestKeys.Request("k", scope: "l")), s_never));
         await instance.Locks.ReleaseAsync("l", holder.LeaseId);
 
@@ -238,9 +238,9 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
-        LockGrant grant = await GrantedAsync(one, "k");
-        LockGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
-        LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
+        LeaseGrant grant = await GrantedAsync(one, "k");
+        LeaseGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
+        LeaseGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
         Assert.Equal(first! with { ExpiresAt = default }, again! with { ExpiresAt = default });
 
         bool[] released = [await one.Locks.ReleaseAsync("l", grant.LeaseId), await two.Locks.ReleaseAsync("l", grant.LeaseId)];
@@ -257,7 +257,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString, options => options with { SessionTimeout = TimeSpan.FromSeconds(40) });
         Coordination two = _instances.Start();
-        LockGrant? before = waited ? await GrantedAsync(two, "before") : null;
+        LeaseGrant? before = waited ? await GrantedAsync(two, "before") : null;
         await GrantedAsync(one, "warm", name: "other");
         using var leaving = new CancellationTokenSource();
         TimeSpan wait = waited ? TimeSpan.FromSeconds(20) : TimeSpan.Zero;
@@ -276,7 +276,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         proxy.Resume();
         await Eventually.TrueAsync("the caller has left or received its grant", () => lost.IsCompleted);
 
-        LockGrant again = await GrantedAsync(two, "k", wait: wait);
+        LeaseGrant again = await GrantedAsync(two, "k", wait: wait);
 
         await _instances.QueueIsAsync("l", 1);
         Assert.NotNull(await two.Locks.RenewAsync("l", again.LeaseId, null, s_never));
@@ -294,7 +294,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);
         Coordination two = _instances.Start();
-        LockGrant? grant = verb == "acquire" ? null : await GrantedAsync(one, "before");
+        LeaseGrant? grant = verb == "acquire" ? null : await GrantedAsync(one, "before");
         await GrantedAsync(one, "k", name: "other");
         Task struck = answer ? proxy.DropNextReply(RequestKind.Multi) : proxy.CutBeforeForwarding(RequestKind.Multi);
 
@@ -322,7 +322,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
             Key = key,
         };
 
-    private static Task<LockGrant> GrantedAsync(
+    private static Task<LeaseGrant> GrantedAsync(
         Coordination instance,
         string key,
         TimeSpan? ttl = null,

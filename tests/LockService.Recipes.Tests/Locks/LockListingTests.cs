@@ -22,13 +22,13 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         LockRecipe locks = _instances.Start().Locks;
         await HoldAsync(locks, "b", "a:2", "a:1");
-        LockGrant shared = await TestInstances.GrantedAsync(
+        LeaseGrant shared = await TestInstances.GrantedAsync(
             locks.AcquireAsync("c", s_try with { Mode = LockMode.Shared, Owner = "reader" }, default)
         );
         Task<AcquireResult> waiting = locks.AcquireAsync("c", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("c", 2);
 
-        Page<LockState> page = await _instances.Start().Locks.ListAsync("", "", 100, default);
+        Page<LeaseResourceState> page = await _instances.Start().Locks.ListAsync("", "", 100, default);
 
         Assert.Equal(["a:1", "a:2", "b", "c"], page.Items.Select(item => item.Name));
         Assert.Null(page.Next);
@@ -42,14 +42,14 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task Pages_have_no_gaps_and_skip_released_locks()
     {
         LockRecipe locks = _instances.Start().Locks;
-        IReadOnlyList<LockGrant> grants = await HoldAsync(locks, [.. Enumerable.Range(0, 40).Select(i => $"l{i:d2}")]);
-        foreach (LockGrant grant in grants.Where((_, i) => i % 4 != 3))
+        IReadOnlyList<LeaseGrant> grants = await HoldAsync(locks, [.. Enumerable.Range(0, 40).Select(i => $"l{i:d2}")]);
+        foreach (LeaseGrant grant in grants.Where((_, i) => i % 4 != 3))
         {
             await locks.ReleaseAsync(grant.Name, grant.LeaseId);
         }
 
         var seen = new List<string>();
-        Page<LockState> page;
+        Page<LeaseResourceState> page;
         string after = "";
         do
         {
@@ -84,7 +84,7 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await listing.Locks.ListAsync("none", "", 1, default);
         int before = Reads(proxy);
 
-        Page<LockState> page = await listing.Locks.ListAsync("", "l4999", 1_000, default);
+        Page<LeaseResourceState> page = await listing.Locks.ListAsync("", "l4999", 1_000, default);
 
         int took = Reads(proxy) - before;
         Assert.Equal(Enumerable.Range(5_000, 1_000).Select(i => $"l{i:d4}"), page.Items.Select(item => item.Name));
@@ -97,9 +97,9 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
         proxy.Requests.Count(request => request.Kind is RequestKind.MultiRead or RequestKind.GetData or RequestKind.GetChildren);
 
     /// <summary>Acquires in chunks, because thousands of concurrent requests could exceed their deadline on a busy machine.</summary>
-    private static async Task<IReadOnlyList<LockGrant>> HoldAsync(LockRecipe locks, params string[] names)
+    private static async Task<IReadOnlyList<LeaseGrant>> HoldAsync(LockRecipe locks, params string[] names)
     {
-        var grants = new List<LockGrant>();
+        var grants = new List<LeaseGrant>();
         foreach (string[] some in names.Chunk(200))
         {
             grants.AddRange(

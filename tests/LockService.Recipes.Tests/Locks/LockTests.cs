@@ -23,7 +23,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         LockRecipe locks = _instances.Start().Locks;
 
-        LockGrant grant = await TestInstances.GrantedAsync(
+        LeaseGrant grant = await TestInstances.GrantedAsync(
             locks.AcquireAsync(
                 "report",
                 s_try with
@@ -39,8 +39,8 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Assert.Equal("billing-7", grant.Owner);
         Assert.Equal(TimeSpan.FromSeconds(30), grant.Ttl);
         Assert.True(grant.FencingToken > 0);
-        LockState state = await locks.GetAsync("report", default);
-        LockHolder holder = Assert.Single(state.Holders);
+        LeaseResourceState state = await locks.GetAsync("report", default);
+        LeaseHolder holder = Assert.Single(state.Holders);
         Assert.Equal(("billing-7", grant.FencingToken, "42"), (holder.Owner, holder.FencingToken, holder.Metadata["job"]));
         Assert.Equal(grant.AcquiredAt, holder.AcquiredAt);
         Assert.InRange(holder.Remaining!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -51,7 +51,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
         var refused = Assert.IsType<AcquireResult.Held>(await two.AcquireAsync("report", s_try with { Owner = "other" }, default));
 
@@ -66,9 +66,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant grant = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
-        LockGrant? renewed = await two.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
+        LeaseGrant? renewed = await two.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
 
         Assert.Equal((grant.LeaseId, grant.FencingToken, TimeSpan.FromSeconds(60)), (renewed!.LeaseId, renewed.FencingToken, renewed.Ttl));
         Assert.True(await two.ReleaseAsync("report", grant.LeaseId));
@@ -80,11 +80,11 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Renewal_without_a_ttl_keeps_the_current_ttl()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(
+        LeaseGrant grant = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(77) }, default)
         );
 
-        LockGrant? renewed = await locks.RenewAsync("report", grant.LeaseId, null, default);
+        LeaseGrant? renewed = await locks.RenewAsync("report", grant.LeaseId, null, default);
 
         Assert.Equal(TimeSpan.FromSeconds(77), renewed!.Ttl);
     }
@@ -93,7 +93,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Unknown_lease_or_lease_of_another_lock_cannot_be_renewed_or_released()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         Assert.Null(await locks.RenewAsync("report", "nonsense", null, default));
         Assert.Null(await locks.RenewAsync("other", grant.LeaseId, null, default));
@@ -106,9 +106,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Second_release_fails_and_does_not_affect_the_next_holder()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Assert.True(await locks.ReleaseAsync("report", first.LeaseId));
-        LockGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         Assert.False(await locks.ReleaseAsync("report", first.LeaseId));
         Assert.Null(await locks.RenewAsync("report", first.LeaseId, null, default));
@@ -121,13 +121,13 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         LockRecipe one = _instances.Start().Locks;
         LockRecipe two = _instances.Start().Locks;
-        LockGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
+        LeaseGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = two.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
 
         await two.ReleaseAsync("report", first.LeaseId);
 
-        LockGrant second = await TestInstances.GrantedAsync(waiting);
+        LeaseGrant second = await TestInstances.GrantedAsync(waiting);
         Assert.True(second.FencingToken > first.FencingToken);
         Assert.True(second.Waited > TimeSpan.Zero);
     }
@@ -140,12 +140,12 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         {
             LockRecipe one = site.Start().Locks;
             LockRecipe two = site.Start().Locks;
-            LockGrant first = await TestInstances.GrantedAsync(
+            LeaseGrant first = await TestInstances.GrantedAsync(
                 one.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
             );
             TimeSpan granted = site.Now;
 
-            LockGrant second = await TestInstances.GrantedAsync(two.AcquireAsync(name, s_wait, default));
+            LeaseGrant second = await TestInstances.GrantedAsync(two.AcquireAsync(name, s_wait, default));
 
             site.AssertTook(granted, TimeSpan.FromSeconds(1));
             Assert.True(second.FencingToken > first.FencingToken);
@@ -158,7 +158,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         {
             LockRecipe one = site.Start().Locks;
             LockRecipe two = site.Start().Locks;
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(6) }, default)
             );
             Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
@@ -177,7 +177,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Waiters_of_two_instances_are_served_in_arrival_order()
     {
         LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks];
-        LockGrant held = await TestInstances.GrantedAsync(locks[0].AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks[0].AcquireAsync("report", s_try, default));
         var waiting = new List<Task<AcquireResult>>();
         for (int i = 0; i < 6; i++)
         {
@@ -188,7 +188,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         await locks[1].ReleaseAsync("report", held.LeaseId);
         for (int i = 0; i < waiting.Count; i++)
         {
-            LockGrant grant = await TestInstances.GrantedAsync(waiting[i]);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting[i]);
             Assert.All(waiting.Skip(i + 1), later => Assert.False(later.IsCompleted));
             Assert.True(grant.FencingToken > held.FencingToken);
             held = grant;
@@ -200,8 +200,8 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Readers_share_the_lock_and_a_later_reader_waits_behind_a_waiting_writer()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant reader1 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
-        LockGrant reader2 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
+        LeaseGrant reader1 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
+        LeaseGrant reader2 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         Task<AcquireResult> writer = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 3);
         Task<AcquireResult> reader3 = locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default);
@@ -211,10 +211,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Assert.False(writer.IsCompleted);
         await locks.ReleaseAsync("report", reader2.LeaseId);
 
-        LockGrant writing = await TestInstances.GrantedAsync(writer);
+        LeaseGrant writing = await TestInstances.GrantedAsync(writer);
         Assert.False(reader3.IsCompleted);
         await locks.ReleaseAsync("report", writing.LeaseId);
-        LockGrant reading = await TestInstances.GrantedAsync(reader3);
+        LeaseGrant reading = await TestInstances.GrantedAsync(reader3);
         Assert.True(reading.FencingToken > writing.FencingToken);
     }
 
@@ -237,7 +237,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task Cancelled_waiter_leaves_the_queue_and_the_next_one_is_served()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         using var hangUp = new CancellationTokenSource();
         Task<AcquireResult> leaving = locks.AcquireAsync("report", s_wait, hangUp.Token);
         await _instances.QueueIsAsync("report", 2);
@@ -258,7 +258,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         {
             Coordination draining = site.Start();
             LockRecipe other = site.Start().Locks;
-            LockGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
             await site.Observer.QueueIsAsync("report", 2);
 
@@ -303,7 +303,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
             network.CutBeforeForwarding(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(8));
 
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
+            LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.False(next.IsCompleted);
             await other.ReleaseAsync("report", grant.LeaseId);
             await TestInstances.GrantedAsync(next);

@@ -21,7 +21,7 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     {
         LockRecipe locks = _instances.Start().Locks;
         LockRecipe other = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         Assert.True(await other.VerifyAsync("report", grant.FencingToken, default));
         Assert.True(await other.VerifyAsync("report", grant.LeaseId, default));
@@ -38,7 +38,7 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     public async Task Tokens_of_300_shared_holders_are_all_valid()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant[] grants = await Task.WhenAll(
+        LeaseGrant[] grants = await Task.WhenAll(
             Enumerable
                 .Range(0, 300)
                 .Select(_ => TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
@@ -54,14 +54,14 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     public async Task Zxid_at_which_a_waiter_joined_the_queue_is_not_a_valid_token()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("report", 2);
         long came = (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.ModifiedZxid;
 
         Assert.False(await locks.VerifyAsync("report", came, default));
         await locks.ReleaseAsync("report", held.LeaseId);
-        LockGrant next = await TestInstances.GrantedAsync(waiting);
+        LeaseGrant next = await TestInstances.GrantedAsync(waiting);
 
         Assert.True(await locks.VerifyAsync("report", next.FencingToken, default));
         Assert.False(await locks.VerifyAsync("report", came, default));
@@ -72,7 +72,7 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     {
         LockRecipe locks = _instances.Start().Locks;
         LockRecipe other = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(
+        LeaseGrant grant = await TestInstances.GrantedAsync(
             locks.AcquireAsync(
                 "report",
                 s_try with

@@ -79,7 +79,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         {
             await using Coordination first = site.StartWithoutUpkeep();
             await using Coordination second = site.StartWithoutUpkeep();
-            LockGrant[] grants = await Task.WhenAll(
+            LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable
                     .Range(0, ManyLeases.MaxLeases)
                     .Select(number => TestInstances.GrantedAsync(first.Locks.AcquireAsync($"lock-{number}", s_try, default)))

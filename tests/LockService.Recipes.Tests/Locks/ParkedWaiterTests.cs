@@ -40,7 +40,7 @@ public sealed class ParkedWaiterTests
     public Task Waiter_that_does_not_retry_blocks_no_other_waiter_and_is_removed() =>
         Scenario.RunAsync(async site =>
         {
-            (Coordination staying, LockGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
+            (Coordination staying, LeaseGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
 
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
             await TestInstances.GrantedAsync(behind);
@@ -50,10 +50,10 @@ public sealed class ParkedWaiterTests
             Assert.Equal("", await WaitersAsync(staying, "a"));
         });
 
-    private static async Task<(Coordination Staying, LockGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualSite site)
+    private static async Task<(Coordination Staying, LeaseGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualSite site)
     {
         (Coordination going, Coordination staying) = (site.Start(), site.Start());
-        LockGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_long, default));
+        LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_long, default));
         Task<AcquireResult> cut = AskAsync(going, "ann");
         await site.PassAsync(s_second);
         Task<AcquireResult> behind = AskAsync(staying, "bob");

@@ -334,7 +334,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.True(await _one.ReleaseAsync("s", grant.LeaseId));
         heard.AddRange(await Eventually.CompletesAsync("there is another event", events.ReadAsync(s_long, default)));
 
-        Assert.Equal([(LockEventType.Acquired, 2), (LockEventType.Released, 2)], heard.Select(change => (change.Type, change.Permits)));
+        Assert.Equal([(LeaseEventType.Acquired, 2), (LeaseEventType.Released, 2)], heard.Select(change => (change.Type, change.Permits)));
         Assert.All(heard, change => Assert.Equal(grant.FencingToken, change.FencingToken));
     }
 

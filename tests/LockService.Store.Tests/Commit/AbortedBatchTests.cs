@@ -18,11 +18,11 @@ public sealed class AbortedBatchTests
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            LockGrant grant = await TestInstances.GrantedAsync(
+            LeaseGrant grant = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync("x", new AcquireOptions { Owner = "me" }, default)
             );
 
-            LockGrant? renewed = await RunInOneBatchAsync(
+            LeaseGrant? renewed = await RunInOneBatchAsync(
                 site,
                 network,
                 instance,

@@ -36,7 +36,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     {
         LockRecipe granting = _instances.Start().Locks;
         LockRecipe renewing = byTheGrantingInstance ? granting : _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(granting.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(granting.AcquireAsync("report", s_try, s_never));
         string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
         await AllowAsync(holder, left);
 
@@ -50,7 +50,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Release_denied_by_an_ACL_is_not_reported_as_a_lost_lease()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
         await AllowAsync(Directory, Permissions.Read | Permissions.Create);
 
         await IsUnavailableAsync(locks.ReleaseAsync("report", grant.LeaseId));
@@ -63,7 +63,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Retried_acquire_whose_lease_is_unreadable_is_not_reported_as_ended()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
         string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
         await AllowAsync(holder, Permissions.None);
 
@@ -80,7 +80,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Unreadable_lock_is_reported_as_unavailable_instead_of_free_or_held()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
         await AllowAsync(Directory, Permissions.Create | Permissions.Delete);
 
         await IsUnavailableAsync(locks.GetAsync("report", s_never));

@@ -24,7 +24,7 @@ public sealed class BatchRetryTests
             var leaseIds = new List<string>();
             for (int i = 0; i < 120; i++)
             {
-                LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
                 var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
                 await instance.Configuration.PutAsync($"key-{i}", value, StateCondition.None, null);
                 leaseIds.Add(grant.LeaseId);
@@ -53,7 +53,7 @@ public sealed class BatchRetryTests
         {
             Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
-            LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
             var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
             await instance.Configuration.PutAsync("key", value, StateCondition.None, null);
 

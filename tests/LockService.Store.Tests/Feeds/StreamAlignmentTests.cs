@@ -99,18 +99,18 @@ public sealed class StreamAlignmentTests
         Scenario.RunAsync(async site =>
         {
             (Coordination far, Coordination near) = Start(site);
-            using Subscription<LockEvent> earlier = await far.Locks.ListenAsync("l", null, default);
+            using Subscription<LeaseEvent> earlier = await far.Locks.ListenAsync("l", null, default);
             int streams = 0;
             for (int heldMs = 0; heldMs < 6 * LatencyMs; heldMs += LatencyMs / 4)
             {
-                LockGrant held = await TestInstances.GrantedAsync(
+                LeaseGrant held = await TestInstances.GrantedAsync(
                     near.Locks.AcquireAsync("l", new AcquireOptions { Owner = "ann" }, default)
                 );
-                Task<Subscription<LockEvent>?> subscribing = far.Locks.ListenToLeaseAsync(held.LeaseId, default);
+                Task<Subscription<LeaseEvent>?> subscribing = far.Locks.ListenToLeaseAsync(held.LeaseId, default);
                 await site.PassAsync(TimeSpan.FromMilliseconds(heldMs));
                 await near.Locks.ReleaseAsync("l", held.LeaseId);
 
-                using Subscription<LockEvent>? stream = await subscribing;
+                using Subscription<LeaseEvent>? stream = await subscribing;
                 if (stream is not null)
                 {
                     streams++;

@@ -49,7 +49,7 @@ public sealed class RecordSweeperTests
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
-            LockGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
             KeyedRequest key = Key("k");
             Task waiting = second.Locks.AcquireAsync("l", options with { Wait = 2 * s_retention, Key = key }, default);
             await site.PassAsync(1.5 * s_retention);

@@ -34,7 +34,7 @@ public sealed class ReplayTests
             Coordination instance = site.Start(WithBridge);
             for (int round = 0; round < 2; round++)
             {
-                LockGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_short, default));
+                LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_short, default));
                 var value = new NewConfig("1"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
                 Assert.NotNull(await instance.Configuration.PutAsync("bound", value, StateCondition.None, null));
 

@@ -89,7 +89,7 @@ public sealed class AccountShareTests
         {
             Coordination instance = Start(site);
             StoreAccount.Current = Greedy;
-            LockGrant lease = await AcquireAsync(instance, "held", s_largeLock);
+            LeaseGrant lease = await AcquireAsync(instance, "held", s_largeLock);
             await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
             await FillAsync(Greedy, i => StoreAsync(site, instance, "messages", i));
 
@@ -116,7 +116,7 @@ public sealed class AccountShareTests
             // The share is about 100 names and 100 kB.
             for (int i = 0; i < 200; i++)
             {
-                LockGrant lease = await AcquireAsync(instance, $"l{i}", s_largeLock);
+                LeaseGrant lease = await AcquireAsync(instance, $"l{i}", s_largeLock);
                 Assert.True(await instance.Locks.ReleaseAsync(lease.Name, lease.LeaseId));
             }
         });
@@ -128,7 +128,7 @@ public sealed class AccountShareTests
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = Start(site, network);
             AcquireOptions shared = s_largeLock with { Mode = LockMode.Shared };
-            LockGrant held = await AsAsync(Greedy, () => AcquireAsync(instance, "shared", shared));
+            LeaseGrant held = await AsAsync(Greedy, () => AcquireAsync(instance, "shared", shared));
             await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
             network.Latency = TimeSpan.FromMilliseconds(5);
 
@@ -179,8 +179,8 @@ public sealed class AccountShareTests
         Scenario.RunAsync(async site =>
         {
             Coordination instance = Start(site);
-            LockGrant held = await AsAsync(Modest, () => AcquireAsync(instance, "wanted", s_lock));
-            Task<LockGrant> waiter = AsAsync(Greedy, () =>
+            LeaseGrant held = await AsAsync(Modest, () => AcquireAsync(instance, "wanted", s_lock));
+            Task<LeaseGrant> waiter = AsAsync(Greedy, () =>
                 AcquireAsync(instance, "wanted", s_largeLock with { Wait = TimeSpan.FromMinutes(5) })
             );
             await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
@@ -260,7 +260,7 @@ public sealed class AccountShareTests
     private static Coordination Start(VirtualSite site, VirtualNetwork? network = null, int megabytes = 8) =>
         site.Start(options => options with { ZooKeeperMegabytes = megabytes }, network);
 
-    private static async Task<LockGrant> AcquireAsync(Coordination instance, string name, AcquireOptions options) =>
+    private static async Task<LeaseGrant> AcquireAsync(Coordination instance, string name, AcquireOptions options) =>
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, options, default)).Grant;
 
     private static Task<ConfigState?> PutAsync(Coordination instance, string key, byte[] value) =>
@@ -374,7 +374,7 @@ public sealed class AccountShareTests
                 );
                 break;
             case "transactions with a release":
-                LockGrant lease = await AsAsync(null, () => AcquireAsync(instance, name, s_lock));
+                LeaseGrant lease = await AsAsync(null, () => AcquireAsync(instance, name, s_lock));
                 TransactionOperation[] operations =
                 [
                     new TransactionOperation.Release(lease.LeaseId),

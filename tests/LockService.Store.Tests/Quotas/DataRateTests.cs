@@ -78,7 +78,7 @@ public sealed class DataRateTests
             Coordination instance = Start(site);
             StoreAccount.Current = Greedy;
             AcquireOptions options = s_lock with { Metadata = new Dictionary<string, string> { ["m"] = new('x', 4_000) } };
-            LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
+            LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
 
             // Renewals are always admitted, but their bytes count towards the account's rate. These write about 9 MB, which would block the
             // account's other writes for 18 s at 0.5 MiB per second. The limiter therefore counts them only up to the account's burst size.
@@ -167,7 +167,7 @@ public sealed class DataRateTests
                 await PutAsync(instance, s_large);
                 break;
             case "transaction with a release":
-                LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync($"{Guid.NewGuid():n}", s_lock, default));
+                LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync($"{Guid.NewGuid():n}", s_lock, default));
                 await instance.Transactions.RunAsync([], [new TransactionOperation.Release(lease.LeaseId), enqueue], [], null, default);
                 break;
             case "transaction with an acknowledgement":

@@ -82,7 +82,7 @@ public sealed class RecordBudgetTests
             Assert.Equal("idempotency record bytes of one principal", rejection.What);
             Assert.Equal(1, (await IncrementAsync(instance, 0)).Value);
             await EnqueueAsync(instance);
-            LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_lock, default));
+            LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_lock, default));
             for (int i = 1; i <= 200; i++)
             {
                 await AsAsync(Modest, () => IncrementAsync(instances[i % 2], -i));

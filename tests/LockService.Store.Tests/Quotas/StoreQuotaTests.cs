@@ -39,7 +39,7 @@ public sealed class StoreQuotaTests : IAsyncLifetime
     public async Task Full_store_still_renews_releases_increments_and_delivers()
     {
         Coordination instance = Start();
-        LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
+        LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
         Task<AcquireResult> waiter = instance.Locks.AcquireAsync("held", s_try with { Wait = TimeSpan.FromMinutes(5) }, default);
         await _instances.QueueIsAsync("held", 2);
         await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
@@ -83,7 +83,7 @@ public sealed class StoreQuotaTests : IAsyncLifetime
 
         for (int i = 0; i < 10; i++)
         {
-            LockGrant lease = await TestInstances.GrantedAsync(
+            LeaseGrant lease = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync($"new{i}", s_try with { Key = Key($"acquire{i}") }, default)
             );
             Assert.NotNull(await instance.Locks.RenewAsync($"new{i}", lease.LeaseId, null, default));
@@ -97,7 +97,7 @@ public sealed class StoreQuotaTests : IAsyncLifetime
     public async Task Full_store_rejects_new_data_in_a_transaction_that_also_releases_a_lock()
     {
         Coordination instance = Start();
-        LockGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
+        LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
         await FillAsync(instance);
         var release = new TransactionOperation.Release(lease.LeaseId);
 

@@ -57,7 +57,7 @@ public sealed class LargeDirectoryTests(ZooKeeperFixture zooKeeper) : IClassFixt
 
         for (int i = 0; i < 50; i++)
         {
-            LockGrant grant = await TestInstances.GrantedAsync(_writer.Locks.AcquireAsync($"b/{i}", s_hold, default));
+            LeaseGrant grant = await TestInstances.GrantedAsync(_writer.Locks.AcquireAsync($"b/{i}", s_hold, default));
             Assert.Equal(["a", "b", $"b/{i}", "c", "d"], await ListLocksAsync());
             await _writer.Locks.ReleaseAsync(grant.Name, grant.LeaseId);
             Assert.Equal(["a", "b", "c", "d"], await ListLocksAsync());
@@ -174,6 +174,6 @@ public sealed class LargeDirectoryTests(ZooKeeperFixture zooKeeper) : IClassFixt
     private async Task<IEnumerable<string>> ListLocksAsync() =>
         (await _reader.Locks.ListAsync("", "", 100, default)).Items.Select(item => item.Name);
 
-    private Task<LockGrant[]> HoldAsync(params string[] names) =>
+    private Task<LeaseGrant[]> HoldAsync(params string[] names) =>
         Task.WhenAll(names.Select(name => TestInstances.GrantedAsync(_writer.Locks.AcquireAsync(name, s_hold, default))));
 }

@@ -66,7 +66,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         using var proxy = new ZooKeeperProxy(_other.Port);
         proxy.Refuse();
         Coordination instance = Start($"{_one.ConnectString},{proxy.ConnectString}");
-        LockGrant grant = await TestInstances.GrantedAsync(
+        LeaseGrant grant = await TestInstances.GrantedAsync(
             instance.Locks.AcquireAsync("l", s_try with { Ttl = TimeSpan.FromMinutes(5) }, default)
         );
 

@@ -33,9 +33,9 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
     {
         await AcquireAsync("other");
 
-        LockGrant grant = await ExpireSessionDuringAsync(loss, () => AcquireAsync("report"));
+        LeaseGrant grant = await ExpireSessionDuringAsync(loss, () => AcquireAsync("report"));
 
-        LockState state = await _instance.Locks.GetAsync("report", CancellationToken.None);
+        LeaseResourceState state = await _instance.Locks.GetAsync("report", CancellationToken.None);
         Assert.Equal(grant.FencingToken, Assert.Single(state.Holders).FencingToken);
         Assert.Empty(state.Waiters);
     }
@@ -44,10 +44,10 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [MemberData(nameof(Expiries))]
     public async Task Renew_writes_the_lease_once(Loss loss)
     {
-        LockGrant grant = await AcquireAsync("report");
+        LeaseGrant grant = await AcquireAsync("report");
         Stat before = await LeaseStatAsync("report");
 
-        LockGrant? renewed = await ExpireSessionDuringAsync(loss, () =>
+        LeaseGrant? renewed = await ExpireSessionDuringAsync(loss, () =>
             _instance.Locks.RenewAsync("report", grant.LeaseId, ttl: null, CancellationToken.None)
         );
 
@@ -59,7 +59,7 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [MemberData(nameof(Expiries))]
     public async Task Release_reports_success_and_frees_the_lock(Loss loss)
     {
-        LockGrant grant = await AcquireAsync("report");
+        LeaseGrant grant = await AcquireAsync("report");
 
         // A second execution would find the lease gone and return false.
         Assert.True(await ExpireSessionDuringAsync(loss, () => _instance.Locks.ReleaseAsync("report", grant.LeaseId)));
@@ -113,7 +113,7 @@ public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixtu
         return result;
     }
 
-    private Task<LockGrant> AcquireAsync(string name) =>
+    private Task<LeaseGrant> AcquireAsync(string name) =>
         TestInstances.GrantedAsync(_instance.Locks.AcquireAsync(name, s_ann, CancellationToken.None));
 
     private Task<IncrementResult> IncrementAsync() =>

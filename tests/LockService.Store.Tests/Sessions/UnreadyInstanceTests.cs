@@ -96,7 +96,7 @@ public sealed class UnreadyInstanceTests
 
     private static async Task ReadStreamAsync(Coordination instance, string name)
     {
-        using Subscription<LockEvent> events = await instance.Locks.ListenAsync(name, null, default);
+        using Subscription<LeaseEvent> events = await instance.Locks.ListenAsync(name, null, default);
         while (true)
         {
             await events.ReadAsync(s_long, default);

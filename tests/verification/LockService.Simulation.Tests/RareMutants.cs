@@ -21,8 +21,8 @@ internal static class RareMutants
                 [
                     new(
                         "src/LockService.Recipes/Leases/Expiry/LeaseExpiry.cs",
-                        "LockEventType.Expired, node.Stat.Version)",
-                        "LockEventType.Expired)"
+                        "LeaseEventType.Expired, node.Stat.Version)",
+                        "LeaseEventType.Expired)"
                     ),
                 ],
             },

@@ -110,7 +110,7 @@ internal static class OnceEndpoints
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
+        LeaseGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
@@ -143,7 +143,7 @@ internal static class OnceEndpoints
         return TypedResults.NoContent();
     }
 
-    private static OnceReply ToReply(string key, LockGrant grant) =>
+    private static OnceReply ToReply(string key, LeaseGrant grant) =>
         new(
             key,
             OnceRole.Loader,

@@ -30,7 +30,7 @@ internal sealed class LeaseExpiry(Func<LeaseKind, ILeaseTerminator> terminatorOf
             return;
         }
 
-        var end = new LeaseEnd(lease.Node, LockEventType.Expired, node.Stat.Version);
+        var end = new LeaseEnd(lease.Node, LeaseEventType.Expired, node.Stat.Version);
         await terminatorOf(lease.Resource.Kind).EndAsync(lease, end, pipelines.NewDeadline());
     }
 }

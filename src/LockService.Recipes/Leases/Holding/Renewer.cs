@@ -39,17 +39,17 @@ internal sealed class Renewer(
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
 
     /// <returns>Null if the lease has ended or reached its maximum hold time, or if an extra operation failed.</returns>
-    internal Task<LockGrant?> RenewAsync(Lease lease, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
+    internal Task<LeaseGrant?> RenewAsync(Lease lease, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
         RunAsync(NewRenewal(lease, terms), deadline, cancellationToken);
 
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
-    internal Task<LockGrant?> RenewSeenAsync(SeenLease seen, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
+    internal Task<LeaseGrant?> RenewSeenAsync(SeenLease seen, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
         RunAsync(NewRenewal(seen.Lease, terms, seen), deadline, cancellationToken);
 
     /// <summary>Renews a lease, and changes its resource's document in the same transaction.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
-    internal Task<LockGrant?> RenewWithDocumentChangeAsync(
+    internal Task<LeaseGrant?> RenewWithDocumentChangeAsync(
         Lease lease,
         RenewTerms terms,
         Func<LeaseDocument, LeaseDocument> change,
@@ -66,7 +66,7 @@ internal sealed class Renewer(
     /// <summary>
     /// Responds to a retry: renews the lease that the idempotency record names.
     /// </summary>
-    internal Task<LockGrant?> ReplayAsync(string root, StoredOutcome outcome, TimeSpan waited, Deadline deadline)
+    internal Task<LeaseGrant?> ReplayAsync(string root, StoredOutcome outcome, TimeSpan waited, Deadline deadline)
     {
         var terms = new RenewTerms(Ttl: null, waited);
         return RenewAsync(Lease.FromOutcome(root, outcome.Json), terms, deadline, CancellationToken.None);
@@ -75,7 +75,7 @@ internal sealed class Renewer(
     private Renewal NewRenewal(Lease lease, RenewTerms terms, SeenLease? seen = null) =>
         new(this, leaseReader, observer, lease, terms) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
 
-    private async Task<LockGrant?> RunAsync(Renewal renewal, Deadline deadline, CancellationToken cancellationToken)
+    private async Task<LeaseGrant?> RunAsync(Renewal renewal, Deadline deadline, CancellationToken cancellationToken)
     {
         renewal.TryLoadCached();
         if (renewal.Prepared is not { RaisesListedTtl: true })
@@ -100,7 +100,7 @@ internal sealed class Renewer(
         leaseStore.Of(lease.Resource.Kind).Documents.Enlist(lease.Resource.Name);
 
     /// <summary>Renews the lease, applies the change to the document, and raises the TTL that the document lists if necessary.</summary>
-    private async Task<LockGrant?> RunWithDocumentAsync(
+    private async Task<LeaseGrant?> RunWithDocumentAsync(
         Renewal renewal,
         DocumentParticipant<LeaseDocument?, bool> document,
         Func<LeaseDocument, LeaseDocument> change,
@@ -178,12 +178,12 @@ internal sealed class Renewer(
             return null;
         }
 
-        LockGrant grant = lease.ToGrant(renewed, held.Token, ttl, terms.Waited, clock.GetUtcNow() + ttl - clock.GetElapsedTime(arrivedAt));
+        LeaseGrant grant = lease.ToGrant(renewed, held.Token, ttl, terms.Waited, clock.GetUtcNow() + ttl - clock.GetElapsedTime(arrivedAt));
         bool raisesListedTtl = renewed.TtlMs > held.Record.TtlMs && leaseStore.Find(lease.Resource.Kind) is not null;
         return new PreparedRenewal(version, held with { Record = renewed }, grant, raisesListedTtl);
     }
 
-    private LockGrant Complete(Renewal renewal)
+    private LeaseGrant Complete(Renewal renewal)
     {
         PreparedRenewal written = renewal.Prepared!;
         observer.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
@@ -260,7 +260,7 @@ internal sealed class Renewer(
     /// <param name="RaisesListedTtl">
     /// Whether the TTL increases, so that the write must also update <see cref="Holder.TtlMs"/>.
     /// </param>
-    private sealed record PreparedRenewal(int ExpectedVersion, HeldLease Held, LockGrant Grant, bool RaisesListedTtl);
+    private sealed record PreparedRenewal(int ExpectedVersion, HeldLease Held, LeaseGrant Grant, bool RaisesListedTtl);
 }
 
 /// <summary>The parameters of a renewal.</summary>

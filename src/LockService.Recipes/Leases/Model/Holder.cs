@@ -105,7 +105,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 /// <param name="Node">The name of the lease's znode.</param>
 /// <param name="Reason">Expired or revoked; null for a release by the holder.</param>
 /// <param name="Version">The expected version of the lease's znode, or -1 for any.</param>
-internal sealed record LeaseEnd(string Node, LockEventType? Reason = null, int Version = -1)
+internal sealed record LeaseEnd(string Node, LeaseEventType? Reason = null, int Version = -1)
 {
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }

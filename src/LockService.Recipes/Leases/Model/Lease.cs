@@ -30,7 +30,7 @@ internal sealed record Lease(LeaseResource Resource, string Node)
     /// Builds the response. The client may rely on the lease for <paramref name="waited"/> plus <paramref name="ttl"/> after it sent the
     /// request.
     /// </summary>
-    internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
+    internal LeaseGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
         new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt) { Permits = record.Permits };
 
     /// <summary>Generates a random name for a lease's znode. Names are never reused, which protects against the ABA problem.</summary>

@@ -73,7 +73,7 @@ internal sealed class LeaseConflictResolver(
             // end of any other lease is a change of its own, which gets a separate write if necessary.
             await Task.WhenAll(
                 after
-                    .EndedLeases.GroupBy(ended => ended.Reason == LockEventType.Revoked ? "" : ended.Node, ended => $"{path}/{ended.Node}")
+                    .EndedLeases.GroupBy(ended => ended.Reason == LeaseEventType.Revoked ? "" : ended.Node, ended => $"{path}/{ended.Node}")
                     .Select(async together =>
                     {
                         foreach ((string lease, LeaseBindings bound) in together.Zip(await bindings.ReadAsync([.. together], deadline)))

@@ -14,12 +14,12 @@ internal static class LeaseEndNotice
     private const string Revoked = "-revoked";
 
     /// <summary>Adds the deletion of a lease's znode, preceded by a notice unless the holder has released the lease itself.</summary>
-    internal static void AddDeletion(AtomicWrite write, string holder, int version, LockEventType? reason)
+    internal static void AddDeletion(AtomicWrite write, string holder, int version, LeaseEventType? reason)
     {
         if (reason is not null)
         {
             int name = holder.LastIndexOf('/') + 1;
-            string notice = $"{holder[..name]}{Prefix}{holder[name..]}{(reason == LockEventType.Revoked ? Revoked : Expired)}";
+            string notice = $"{holder[..name]}{Prefix}{holder[name..]}{(reason == LeaseEventType.Revoked ? Revoked : Expired)}";
             write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
         }
 
@@ -27,7 +27,7 @@ internal static class LeaseEndNotice
     }
 
     /// <summary>Returns the lease and the reason in a notice's name, or null if the znode is not a notice.</summary>
-    internal static (string Holder, LockEventType Reason)? Parse(string name)
+    internal static (string Holder, LeaseEventType Reason)? Parse(string name)
     {
         if (!name.StartsWith(Prefix, StringComparison.Ordinal))
         {
@@ -36,9 +36,9 @@ internal static class LeaseEndNotice
 
         if (name.EndsWith(Expired, StringComparison.Ordinal))
         {
-            return (name[Prefix.Length..^Expired.Length], LockEventType.Expired);
+            return (name[Prefix.Length..^Expired.Length], LeaseEventType.Expired);
         }
 
-        return name.EndsWith(Revoked, StringComparison.Ordinal) ? (name[Prefix.Length..^Revoked.Length], LockEventType.Revoked) : null;
+        return name.EndsWith(Revoked, StringComparison.Ordinal) ? (name[Prefix.Length..^Revoked.Length], LeaseEventType.Revoked) : null;
     }
 }

@@ -55,7 +55,7 @@ internal sealed class LeaseNodes(
             findings.BindingsOf(lease)?.AddTo(write, IsFollowed(end, after));
 
             LeaseEndNotice.AddDeletion(write, lease, end.Version, end.Reason);
-            if (end.Reason == LockEventType.Revoked && !ended.IsDelay)
+            if (end.Reason == LeaseEventType.Revoked && !ended.IsDelay)
             {
                 RevocationNotice.AddNotice(write, options.Root, ended.Token);
             }
@@ -194,8 +194,8 @@ internal sealed class LeaseNodes(
     {
         LeaseEnding ending = end.Reason switch
         {
-            LockEventType.Expired => LeaseEnding.Expired,
-            LockEventType.Revoked => LeaseEnding.Revoked,
+            LeaseEventType.Expired => LeaseEnding.Expired,
+            LeaseEventType.Revoked => LeaseEnding.Revoked,
             _ => LeaseEnding.Released,
         };
         return new EndedLease(

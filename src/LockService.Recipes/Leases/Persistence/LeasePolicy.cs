@@ -126,7 +126,7 @@ internal sealed class LeasePolicy(
     /// A write that expires a lease is urgent: after its first version conflict, it requests a turn. The
     /// next waiter must get the lock promptly, and every conflict delays that by a read and a write.
     /// </summary>
-    public bool IsUrgent(LeaseDocument? content) => content?.EndedLeases.Any(end => end.Reason == LockEventType.Expired) == true;
+    public bool IsUrgent(LeaseDocument? content) => content?.EndedLeases.Any(end => end.Reason == LeaseEventType.Expired) == true;
 
     public void AddChangeTo(
         AtomicWrite write,

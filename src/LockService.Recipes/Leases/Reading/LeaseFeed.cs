@@ -8,7 +8,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Reading;
 
 /// <summary>
-/// Turns the watch events of one resource into <see cref="LockEvent"/>s, which <paramref name="translate"/> maps to the recipe's own
+/// Turns the watch events of one resource into <see cref="LeaseEvent"/>s, which <paramref name="translate"/> maps to the recipe's own
 /// events, or to null to skip one. The base class calls its methods one at a time.
 /// </summary>
 /// <remarks>
@@ -22,25 +22,25 @@ internal sealed class LeaseFeed<TEvent>(
     CoordinationOptions options,
     TimeProvider clock,
     LeaseResource resource,
-    Func<LockEvent, TEvent?> translate
+    Func<LeaseEvent, TEvent?> translate
 ) : Feed<TEvent>(resource.Path)
     where TEvent : CoordinationEvent
 {
     private readonly Dictionary<string, KnownLease> _known = [];
-    private readonly Dictionary<string, LockEventType> _reasons = [];
+    private readonly Dictionary<string, LeaseEventType> _reasons = [];
     private HashSet<string> _waiting = [];
     private LeaseDocument _document = LeaseDocument.Empty;
     private LeaseDocument _loaded = LeaseDocument.Empty;
     private Deadline _nextPrioritization;
 
-    protected override TEvent Resync => translate(new LockEvent(LockEventType.Resync, resource.Name))!;
+    protected override TEvent Resync => translate(new LeaseEvent(LeaseEventType.Resync, resource.Name))!;
 
     /// <summary>Returns a resync event with the state that the published events describe, and its position in the log.</summary>
     internal async Task<(TEvent? Snapshot, long Position)> ReadSnapshotAsync(CancellationToken cancellationToken)
     {
         (LeaseDocument document, long position) = await CaptureAsync(PublishedDocument, cancellationToken);
-        LockState state = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
-        return (translate(new LockEvent(LockEventType.Resync, resource.Name) { State = state }), position);
+        LeaseResourceState state = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
+        return (translate(new LeaseEvent(LeaseEventType.Resync, resource.Name) { State = state }), position);
     }
 
     protected override bool IsWanted(string name) => name.Length == 0 || Lease.IsNode(name);
@@ -84,7 +84,7 @@ internal sealed class LeaseFeed<TEvent>(
             switch (type)
             {
                 case WatchEventType.NodeCreated when node is null && !_known.ContainsKey(name):
-                    Log.Append(translate(new LockEvent(LockEventType.Resync, resource.Name) { Lease = name })!);
+                    Log.Append(translate(new LeaseEvent(LeaseEventType.Resync, resource.Name) { Lease = name })!);
                     break;
                 case WatchEventType.NodeCreated
                     when node is not null && !_known.ContainsKey(name) && LeaseRecord.Parse(node.Data) is { } record:
@@ -93,7 +93,7 @@ internal sealed class LeaseFeed<TEvent>(
                     // A new leader may already have changed its value by the time the document was read. Report the grant with the initial
                     // value first, and then the change.
                     (string? latest, granted.Value) = (granted.Value, record.Value);
-                    Publish(LockEventType.Acquired, granted);
+                    Publish(LeaseEventType.Acquired, granted);
                     Announce(granted, latest);
                     break;
                 case WatchEventType.NodeDataChanged
@@ -102,10 +102,10 @@ internal sealed class LeaseFeed<TEvent>(
                         && node.Stat.Version > known.Version
                         && LeaseRecord.Parse(node.Data) is { } renewed:
                     _known[name] = Track(name, node, renewed);
-                    Publish(LockEventType.Renewed, _known[name]);
+                    Publish(LeaseEventType.Renewed, _known[name]);
                     break;
                 case WatchEventType.NodeDeleted when node is null && _known.Remove(name, out KnownLease? gone):
-                    Publish(_reasons.Remove(name, out LockEventType how) ? how : LockEventType.Released, gone);
+                    Publish(_reasons.Remove(name, out LeaseEventType how) ? how : LeaseEventType.Released, gone);
                     break;
             }
         }
@@ -130,7 +130,7 @@ internal sealed class LeaseFeed<TEvent>(
             if (left <= TimeSpan.Zero)
             {
                 known.IsWarned = true;
-                Publish(LockEventType.ExpiringSoon, known);
+                Publish(LeaseEventType.ExpiringSoon, known);
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class LeaseFeed<TEvent>(
     {
         foreach (Waiter waiter in document.Waiters.Where(waiter => !_waiting.Contains(waiter.Node)))
         {
-            Publish(LockEventType.Queued, new KnownLease(waiter.Node, waiter.Lease));
+            Publish(LeaseEventType.Queued, new KnownLease(waiter.Node, waiter.Lease));
         }
 
         _waiting = [.. document.Waiters.Select(waiter => waiter.Node)];
@@ -176,7 +176,7 @@ internal sealed class LeaseFeed<TEvent>(
         if (value is not null && value != holder.Value)
         {
             holder.Value = value;
-            Publish(LockEventType.Announced, holder);
+            Publish(LeaseEventType.Announced, holder);
         }
     }
 
@@ -199,15 +199,15 @@ internal sealed class LeaseFeed<TEvent>(
         };
     }
 
-    private void Publish(LockEventType type, KnownLease known)
+    private void Publish(LeaseEventType type, KnownLease known)
     {
-        var next = new LockEvent(type, resource.Name)
+        var next = new LeaseEvent(type, resource.Name)
         {
             Owner = known.Record.Owner,
             Mode = known.Record.Permits > 0 ? null : known.Record.Mode,
             Permits = known.Record.Permits,
             FencingToken = known.Token,
-            Remaining = type is LockEventType.Acquired or LockEventType.Renewed or LockEventType.ExpiringSoon ? Remaining(known) : null,
+            Remaining = type is LeaseEventType.Acquired or LeaseEventType.Renewed or LeaseEventType.ExpiringSoon ? Remaining(known) : null,
             Lease = known.Node,
             Value = known.Value,
         };
@@ -258,7 +258,7 @@ internal sealed class LeaseFeeds<TEvent>(
     /// <summary>Subscribes to the events of a resource, starting after the given event or else with a snapshot.</summary>
     internal Task<Subscription<TEvent>> SubscribeAsync(
         LeaseResource resource,
-        Func<LockEvent, TEvent?> translate,
+        Func<LeaseEvent, TEvent?> translate,
         string? lastEventId,
         CancellationToken cancellationToken
     ) =>
@@ -272,15 +272,15 @@ internal sealed class LeaseFeeds<TEvent>(
 
     internal Task<FeedRegistry<TEvent>.Listener> ListenAsync(
         LeaseResource resource,
-        Func<LockEvent, TEvent?> translate,
+        Func<LeaseEvent, TEvent?> translate,
         CancellationToken cancellationToken
     ) => feeds.ListenAsync(resource.Path, () => NewFeed(resource, translate), cancellationToken);
 
     /// <summary>Reads a resource after each of its events, until its state is the wanted one or the wait has elapsed.</summary>
-    internal Task<LockState> WaitUntilAsync(
+    internal Task<LeaseResourceState> WaitUntilAsync(
         LeaseResource resource,
-        Func<LockEvent, TEvent?> translate,
-        Func<LockState, bool> isWanted,
+        Func<LeaseEvent, TEvent?> translate,
+        Func<LeaseResourceState, bool> isWanted,
         TimeSpan wait,
         CancellationToken cancellationToken
     ) =>
@@ -293,6 +293,6 @@ internal sealed class LeaseFeeds<TEvent>(
             cancellationToken
         );
 
-    private LeaseFeed<TEvent> NewFeed(LeaseResource resource, Func<LockEvent, TEvent?> translate) =>
+    private LeaseFeed<TEvent> NewFeed(LeaseResource resource, Func<LeaseEvent, TEvent?> translate) =>
         new(leaseStore, leaseReader, observer, options, clock, resource, translate);
 }

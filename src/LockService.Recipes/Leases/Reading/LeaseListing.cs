@@ -16,9 +16,9 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
     private const int MaxPages = 20;
 
     /// <summary>Lists held resources, locks in their lock delay, and semaphores that have a limit, ordered by name.</summary>
-    internal async Task<Page<LockState>> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    internal async Task<Page<LeaseResourceState>> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        var held = new List<LockState>();
+        var held = new List<LeaseResourceState>();
         var unreadable = new List<UnreadableResource>();
         string? next = after;
         for (int i = 0; i < MaxPages && next is not null && held.Count < limit; i++)
@@ -41,7 +41,7 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
             next = page.Next;
         }
 
-        return new Page<LockState>(held, next) { Unreadable = unreadable };
+        return new Page<LeaseResourceState>(held, next) { Unreadable = unreadable };
     }
 
     /// <summary>

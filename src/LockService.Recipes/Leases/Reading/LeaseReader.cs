@@ -23,7 +23,7 @@ internal sealed class LeaseReader(
     TimeProvider clock
 )
 {
-    /// <summary>The maximum number of waiters that a <see cref="LockState"/> lists. Further waiters are only counted.</summary>
+    /// <summary>The maximum number of waiters that a <see cref="LeaseResourceState"/> lists. Further waiters are only counted.</summary>
     private const int MaxListedWaiters = 100;
 
     private const int MaxListedHolders = 100;
@@ -31,11 +31,11 @@ internal sealed class LeaseReader(
     private static readonly Dictionary<string, string> s_noMetadata = [];
 
     /// <summary>Reads the holders and waiters, after expiring any overdue lease. Linearizable.</summary>
-    internal async Task<LockState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
+    internal async Task<LeaseResourceState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
     {
         LeaseDirectory directory = leaseStore.Of(resource.Kind);
         LeaseDocument document = await directory.ReadAsync(resource.Name, cancellationToken);
-        LockState state = await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
+        LeaseResourceState state = await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
         if (!await overdue.TryExpireAsync(resource.HolderPaths(document), cancellationToken))
         {
             return state;
@@ -46,7 +46,7 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>Reads the leases of a document's holders, and builds the resource's state.</summary>
-    internal async Task<LockState> DescribeAsync(
+    internal async Task<LeaseResourceState> DescribeAsync(
         LeaseResource resource,
         LeaseDocument document,
         bool withWaiters,
@@ -54,7 +54,7 @@ internal sealed class LeaseReader(
     ) => (await DescribeAsync([(resource, document)], withWaiters, cancellationToken))[0];
 
     /// <summary>Builds the states of several resources, reading all their leases in one batch.</summary>
-    internal async Task<LockState[]> DescribeAsync(
+    internal async Task<LeaseResourceState[]> DescribeAsync(
         IReadOnlyList<(LeaseResource Resource, LeaseDocument Document)> documents,
         bool withWaiters,
         CancellationToken cancellationToken
@@ -70,7 +70,7 @@ internal sealed class LeaseReader(
         return await Task.WhenAll(
             documents.Select(entry =>
             {
-                LockState state = Describe(entry.Resource, entry.Document, [.. leases[entry.Resource.Name]], withWaiters);
+                LeaseResourceState state = Describe(entry.Resource, entry.Document, [.. leases[entry.Resource.Name]], withWaiters);
                 return addExternalHolders(entry.Resource, entry.Document, state, cancellationToken);
             })
         );
@@ -96,7 +96,7 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>Reads a lease. Returns null if it does not exist. Linearizable.</summary>
-    internal async Task<(LockHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellationToken)
+    internal async Task<(LeaseHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellationToken)
     {
         if ((await FindAsync([lease], pipelines.NewDeadline()).MayBeAbandoned().WaitAsync(cancellationToken))[0] is not { } seen)
         {
@@ -127,10 +127,10 @@ internal sealed class LeaseReader(
         return new SeenLease(lease, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid));
     }
 
-    private LockState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
+    private LeaseResourceState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
     {
         DateTimeOffset now = clock.GetUtcNow();
-        return new LockState(
+        return new LeaseResourceState(
             resource.Name,
             [
                 .. holders
@@ -141,7 +141,7 @@ internal sealed class LeaseReader(
             document.Waiters.Length
         )
         {
-            Closed = holders
+            RemainingDelay = holders
                 .Where(entry => entry.Holder.IsDelay)
                 .Max(entry => (TimeSpan?)Remaining(resource, entry.Holder.Node, entry.Lease)),
             UnlistedHolders = document.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
@@ -149,17 +149,17 @@ internal sealed class LeaseReader(
             Held = document.Held,
         };
 
-        LockWaiter DescribeWaiter(Waiter waiter, int index)
+        LeaseWaiter DescribeWaiter(Waiter waiter, int index)
         {
             TimeSpan waiting = now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero;
-            return new LockWaiter(index + 1, waiter.Lease.Owner, waiter.Lease.Mode, waiting) { Permits = waiter.Lease.Permits };
+            return new LeaseWaiter(index + 1, waiter.Lease.Owner, waiter.Lease.Mode, waiting) { Permits = waiter.Lease.Permits };
         }
     }
 
     /// <summary>
     /// Builds the public description of a holder. <paramref name="record"/> is null if the lease has ended since the document was read.
     /// </summary>
-    private LockHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
+    private LeaseHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
         new(
             holder.Owner,
             holder.Mode,
@@ -185,9 +185,9 @@ internal sealed class LeaseReader(
 /// Adds the clients that hold or wait for a resource without going through the service, if any, to the state that was built from its
 /// document.
 /// </summary>
-internal delegate Task<LockState> ExternalHolderReader(
+internal delegate Task<LeaseResourceState> ExternalHolderReader(
     LeaseResource resource,
     LeaseDocument document,
-    LockState state,
+    LeaseResourceState state,
     CancellationToken cancellationToken
 );

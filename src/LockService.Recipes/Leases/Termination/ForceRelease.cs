@@ -86,7 +86,7 @@ internal sealed partial class ForceRelease(
     /// transaction. It starts no lock delays, so do not use it for locks. Call <see cref="LogEndedHolders"/> after the commit.
     /// </summary>
     internal static LeaseDocument EndHolders(LeaseDocument document) =>
-        document.Holders.Take(MaxAtOnce).Aggregate(document, (left, holder) => left.End(new LeaseEnd(holder.Node, LockEventType.Revoked)));
+        document.Holders.Take(MaxAtOnce).Aggregate(document, (left, holder) => left.End(new LeaseEnd(holder.Node, LeaseEventType.Revoked)));
 
     /// <summary>
     /// Logs the leases that <see cref="EndHolders"/> has ended, with their principals if <see cref="ReadLeasesAsync"/> saw them.
@@ -123,7 +123,7 @@ internal sealed partial class ForceRelease(
             Victim[] holding = Array.FindAll(victims, victim => document.HolderOf(victim.Holder.Node) is not null);
             foreach (Victim victim in holding)
             {
-                document = document.End(terminator.WithDelay(document, new LeaseEnd(victim.Holder.Node, LockEventType.Revoked)));
+                document = document.End(terminator.WithDelay(document, new LeaseEnd(victim.Holder.Node, LeaseEventType.Revoked)));
             }
 
             return (holding, document);

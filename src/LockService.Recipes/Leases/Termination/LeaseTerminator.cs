@@ -24,7 +24,7 @@ internal sealed class LeaseTerminator(
     {
         LeaseEnd last = end;
         (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, record);
-        if (end.Reason == LockEventType.Expired && change.Before.HolderOf(lease.Node) is null)
+        if (end.Reason == LeaseEventType.Expired && change.Before.HolderOf(lease.Node) is null)
         {
             // Usually another instance has ended the lease first. But a znode that its document does not list would expire again and again.
             var write = new AtomicWrite(lease.Resource.Path);

@@ -185,7 +185,7 @@ internal sealed class Acquisition(
             _ => throw new UnreachableException($"The state {_state} has no operation."),
         };
 
-    private async Task<AcquireResult> RespondAsync(WaiterResponse response, LockGrant? grant, CancellationToken cancellationToken)
+    private async Task<AcquireResult> RespondAsync(WaiterResponse response, LeaseGrant? grant, CancellationToken cancellationToken)
     {
         switch (response)
         {
@@ -398,7 +398,7 @@ internal sealed class Acquisition(
     /// Builds the grant. If the lease may have been granted more than 1 s or a quarter of its TTL ago, it is renewed first, so that the
     /// client has time to use it.
     /// </summary>
-    private async Task<LockGrant> DeliverAsync(CancellationToken cancellationToken)
+    private async Task<LeaseGrant> DeliverAsync(CancellationToken cancellationToken)
     {
         Invariant.Check(_waiter.Lease is not null, "Only the event Granted leads to this state.");
         GrantedLease lease = _waiter.Lease;
@@ -429,5 +429,5 @@ internal sealed class Acquisition(
     private void OnLivenessChanged() => _waiter.Notify(WaiterNotification.LivenessChanged);
 
     /// <summary>The result of a state's operation. Only <see cref="WaiterState.Delivering"/> returns a grant.</summary>
-    private readonly record struct StepResult(WaiterEvent Event, LockGrant? Grant = null);
+    private readonly record struct StepResult(WaiterEvent Event, LeaseGrant? Grant = null);
 }

@@ -13,7 +13,7 @@ internal static class StreamKinds
 {
     internal static IStreamWatcher Lock(Cluster cluster, string name)
     {
-        return Watch<LockEvent>(
+        return Watch<LeaseEvent>(
             cluster,
             new(
                 name,
@@ -26,7 +26,7 @@ internal static class StreamKinds
             )
         );
 
-        static IEnumerable<(string, string)> Entries(LockState state) =>
+        static IEnumerable<(string, string)> Entries(LeaseResourceState state) =>
             state.Holders.Select(holder => (holder.Owner, $"{holder.Mode} {holder.FencingToken}"));
     }
 
@@ -113,12 +113,12 @@ internal static class StreamKinds
     private static StreamWatcher<TEvent> Watch<TEvent>(Cluster cluster, StreamKind<TEvent> kind)
         where TEvent : CoordinationEvent => new(cluster, kind);
 
-    private static bool ApplyLease(View view, LockEventType type, string owner, string value) =>
+    private static bool ApplyLease(View view, LeaseEventType type, string owner, string value) =>
         type switch
         {
-            LockEventType.Acquired => view.TryAdd(owner, value),
-            LockEventType.Renewed => view.Replace(owner, value),
-            LockEventType.Released or LockEventType.Expired or LockEventType.Revoked => view.Remove(owner),
+            LeaseEventType.Acquired => view.TryAdd(owner, value),
+            LeaseEventType.Renewed => view.Replace(owner, value),
+            LeaseEventType.Released or LeaseEventType.Expired or LeaseEventType.Revoked => view.Remove(owner),
             _ => true,
         };
 

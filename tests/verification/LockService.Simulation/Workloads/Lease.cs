@@ -32,7 +32,7 @@ internal abstract record Prize(string Name, bool Shared)
 
     private protected static Lease Ended { get; } = new("", 0, default, default);
 
-    private protected static Lease Of(LockGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
+    private protected static Lease Of(LeaseGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }
 
 internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)

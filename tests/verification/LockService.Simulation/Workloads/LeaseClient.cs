@@ -129,8 +129,10 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     internal async Task LookAsync(string lockName)
     {
         TimeSpan invoked = history.Now;
-        Answer<LockState> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-            new Answer<LockState>(Answer<LockState>.Ok, await service.Locks.GetAsync(lockName, aborted))
+        Answer<LeaseResourceState> answer = await cluster.Caller.AskAsync(
+            _random.Next(cluster.Instances.Length),
+            async (service, aborted) =>
+                new Answer<LeaseResourceState>(Answer<LeaseResourceState>.Ok, await service.Locks.GetAsync(lockName, aborted))
         );
         if (answer.Value is { } state)
         {

@@ -108,7 +108,7 @@ internal sealed class OnceWorkload : IWorkload
         }
     }
 
-    private async Task LoadAsync(LoaderTurn turn, LockGrant grant)
+    private async Task LoadAsync(LoaderTurn turn, LeaseGrant grant)
     {
         _cluster.Tell("client", $"becomes the loader: {turn}");
         switch (_random.Next(10))
@@ -146,7 +146,7 @@ internal sealed class OnceWorkload : IWorkload
         await PublishAsync(turn, grant);
     }
 
-    private async Task PublishAsync(LoaderTurn turn, LockGrant grant)
+    private async Task PublishAsync(LoaderTurn turn, LeaseGrant grant)
     {
         turn = turn with
         {

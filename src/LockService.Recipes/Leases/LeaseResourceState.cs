@@ -2,12 +2,17 @@ using LockService.Recipes.Leases.Model;
 
 namespace LockService.Recipes.Leases;
 
-/// <summary>The holders of a lock and its waiters.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Holders">The first 100 holders; more than one only in shared mode.</param>
+/// <summary>The holders and waiters of a lock, semaphore or election.</summary>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Holders">The first 100 holders; more than one only for a shared lock or a semaphore.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">Number of all waiters.</param>
-public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, IReadOnlyList<LockWaiter> Waiters, int QueueLength)
+public sealed record LeaseResourceState(
+    string Name,
+    IReadOnlyList<LeaseHolder> Holders,
+    IReadOnlyList<LeaseWaiter> Waiters,
+    int QueueLength
+)
 {
     /// <summary>The number of all holders, including those that <see cref="Holders"/> omits.</summary>
     public int HolderCount => Holders.Count + UnlistedHolders;
@@ -16,7 +21,7 @@ public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, I
     internal int UnlistedHolders { get; init; }
 
     /// <summary>The approximate remaining lock delay, during which the lock is not granted; null if there is none.</summary>
-    public TimeSpan? Closed { get; init; }
+    public TimeSpan? RemainingDelay { get; init; }
 
     /// <summary>The total number of permits of a semaphore; null for other resources, or if the semaphore does not exist.</summary>
     internal PermitLimit? Limit { get; init; }
@@ -29,7 +34,7 @@ public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, I
 /// <param name="Name">The name of the resource.</param>
 /// <param name="Holder">The holder, with the time of the grant and the remaining TTL.</param>
 /// <param name="Ttl">The TTL that a renewal uses by default.</param>
-public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
+public sealed record LeaseState(string Name, LeaseHolder Holder, TimeSpan Ttl)
 {
     /// <summary>What is held: <c>lock</c>, <c>election</c>, <c>semaphore</c>, <c>group</c> or <c>once</c>.</summary>
     public required string Kind { get; init; }
@@ -38,14 +43,14 @@ public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
     public int? Permits => Holder.Permits > 0 ? Holder.Permits : null;
 }
 
-/// <summary>A holder of a lock.</summary>
+/// <summary>The holder of a lease.</summary>
 /// <param name="Owner">The holder's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>
 /// <param name="FencingToken">The fencing token of the lease.</param>
 /// <param name="AcquiredAt">The time of the grant.</param>
 /// <param name="Remaining">The approximate remaining TTL; null for a Curator or kazoo holder.</param>
 /// <param name="Metadata">The key-value pairs from the acquire request.</param>
-public sealed record LockHolder(
+public sealed record LeaseHolder(
     string Owner,
     LockMode Mode,
     long FencingToken,
@@ -61,12 +66,12 @@ public sealed record LockHolder(
     internal int Permits { get; init; }
 }
 
-/// <summary>A waiter for a lock.</summary>
+/// <summary>A client that waits for a lease.</summary>
 /// <param name="Position">The position among the waiters, starting at 1.</param>
 /// <param name="Owner">The waiter's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>
 /// <param name="Waiting">About how long it has been waiting.</param>
-public sealed record LockWaiter(int Position, string Owner, LockMode Mode, TimeSpan Waiting)
+public sealed record LeaseWaiter(int Position, string Owner, LockMode Mode, TimeSpan Waiting)
 {
     /// <summary>The number of semaphore permits requested; 0 for other resources.</summary>
     internal int Permits { get; init; }

@@ -3,31 +3,31 @@ using LockService.Store.Feeds;
 
 namespace LockService.Recipes.Leases;
 
-/// <summary>An event in the stream of a lock.</summary>
+/// <summary>An event in the stream of a lock, semaphore or election.</summary>
 /// <param name="Type">What happened.</param>
-/// <param name="Name">The lock's name.</param>
-public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEvent
+/// <param name="Name">The resource's name.</param>
+public sealed record LeaseEvent(LeaseEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>
-    public override bool IsResync => Type == LockEventType.Resync;
+    public override bool IsResync => Type == LeaseEventType.Resync;
 
     /// <summary>
-    /// The name of the holder or waiter. Null for <see cref="LockEventType.Resync"/>, and if this instance only found out afterwards that
+    /// The name of the holder or waiter. Null for <see cref="LeaseEventType.Resync"/>, and if this instance only found out afterwards that
     /// the lease had ended.
     /// </summary>
     public string? Owner { get; init; }
 
-    /// <summary>Exclusive or shared; null for <see cref="LockEventType.Resync"/>, and for semaphores.</summary>
+    /// <summary>Exclusive or shared; null for <see cref="LeaseEventType.Resync"/>, and for semaphores.</summary>
     public LockMode? Mode { get; init; }
 
     /// <summary>The holder's fencing token; null if the event is not about a lease.</summary>
     public long? FencingToken { get; init; }
 
-    /// <summary>The lease's approximate remaining time. Set for grants, renewals and <see cref="LockEventType.ExpiringSoon"/>.</summary>
+    /// <summary>The lease's approximate remaining time. Set for grants, renewals and <see cref="LeaseEventType.ExpiringSoon"/>.</summary>
     public TimeSpan? Remaining { get; init; }
 
-    /// <summary>The whole state of the lock; only for <see cref="LockEventType.Resync"/>.</summary>
-    public LockState? State { get; init; }
+    /// <summary>The whole state of the resource; only for <see cref="LeaseEventType.Resync"/>.</summary>
+    public LeaseResourceState? State { get; init; }
 
     /// <summary>An election leader's value as JSON.</summary>
     internal string? Value { get; init; }
@@ -42,8 +42,8 @@ public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEv
     internal string? Lease { get; init; }
 }
 
-/// <summary>The types of events of a lock or semaphore.</summary>
-public enum LockEventType
+/// <summary>The types of <see cref="LeaseEvent"/>.</summary>
+public enum LeaseEventType
 {
     /// <summary>
     /// Carries the current state, because earlier events may have been missed. It is the first event of every new stream.

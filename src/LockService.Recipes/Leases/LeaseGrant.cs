@@ -12,7 +12,7 @@ namespace LockService.Recipes.Leases;
 /// </param>
 /// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
 /// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
-public sealed record LockGrant(
+public sealed record LeaseGrant(
     string Name,
     string LeaseId,
     long FencingToken,
