@@ -49,17 +49,17 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(false, "Queued", "Disconnected", "Done", "Cancelled", "left in the queue")]
-    [InlineData(false, "Delivering", "Disconnected", "Leaving", "Cancelled", "neither delivered nor given back")]
-    [InlineData(false, "Delivering", "Completed", "GivingBack", "Granted", "delivered and given back")]
-    [InlineData(false, "Withdrawing", "Granted", "Done", "Rejected", "neither delivered nor given back")]
-    [InlineData(true, "Queued", "Draining", "Pausing", "Draining", "reported as not applied")]
-    [InlineData(false, "Queued", "Draining", "GivingBack", "Draining", "reported as not applied")]
-    [InlineData(false, "Withdrawing", "Failed", "GivingBack", "Failure", "reported as not applied")]
-    [InlineData(true, "Withdrawing", "Failed", "Leaving", "Failure", "reported as not applied")]
-    [InlineData(true, "Delivering", "Failed", "GivingBack", "OutcomeUnknown", "a retry may hold")]
-    [InlineData(true, "AwaitingRetry", "TimedOut", "Leaving", "Rejected", "second response")]
-    [InlineData(false, "Suspending", "Completed", "Done", "Draining", "stays paused")]
-    [InlineData(true, "Pausing", "Completed", "Pausing", "None", "cannot finish")]
+    [InlineData(false, "Delivering", "Disconnected", "CleaningUpRetryable", "Cancelled", "neither delivered nor given back")]
+    [InlineData(false, "Delivering", "Completed", "CleaningUpAbandoned", "Granted", "delivered and given back")]
+    [InlineData(false, "LeavingAfterTimeout", "Granted", "Done", "Rejected", "neither delivered nor given back")]
+    [InlineData(true, "Queued", "Draining", "PausingForRetry", "Draining", "reported as not applied")]
+    [InlineData(false, "Queued", "Draining", "CleaningUpAbandoned", "Draining", "reported as not applied")]
+    [InlineData(false, "LeavingAfterTimeout", "Failed", "CleaningUpAbandoned", "Failure", "reported as not applied")]
+    [InlineData(true, "LeavingAfterTimeout", "Failed", "CleaningUpRetryable", "Failure", "reported as not applied")]
+    [InlineData(true, "Delivering", "Failed", "CleaningUpAbandoned", "OutcomeUnknown", "a retry may hold")]
+    [InlineData(true, "AwaitingRetry", "TimedOut", "CleaningUpRetryable", "Rejected", "second response")]
+    [InlineData(false, "PausingForDrain", "Completed", "Done", "Draining", "stays paused")]
+    [InlineData(true, "PausingForRetry", "Completed", "PausingForRetry", "None", "cannot finish")]
     public void Search_finds_a_wrong_transition(bool hasKey, string state, string @event, string next, string response, string violation)
     {
         var wrong = new WaiterTransition(Enum.Parse<WaiterState>(next), Enum.Parse<WaiterResponse>(response));
@@ -144,8 +144,8 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             yield return ("a retry or a session expiry removes the waiter", world with { Stored = Stored.Nothing });
 
             // The instance marks the stored waiter as paused when its client stops responding, and resumes it when the client responds
-            // again. Such a "liveness write" can commit at any later time. It never resumes a waiter that has been through Pausing or
-            // Suspending (IsDetached), because that waiter's client is gone.
+            // again. Such a "liveness write" can commit at any later time. It never resumes a waiter that has been through PausingForRetry
+            // or PausingForDrain (IsDetached), because that waiter's client is gone.
             yield return ("a liveness write pauses", world with { Stored = Stored.Paused });
             if (!world.IsDetached)
             {
@@ -168,7 +168,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
                     Stored = stored,
                     Response = hasResponded ? world.Response : next.Response,
                     HasRespondedTwice = world.HasRespondedTwice || (hasResponded && next.Response != WaiterResponse.None),
-                    IsDetached = world.IsDetached || world.State is WaiterState.Pausing or WaiterState.Suspending,
+                    IsDetached = world.IsDetached || world.State is WaiterState.PausingForRetry or WaiterState.PausingForDrain,
                 }
             );
         }
@@ -204,16 +204,16 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
                 .. shared,
                 .. Unchanged(WaiterEvent.Failed, WaiterEvent.Disconnected, WaiterEvent.LivenessChanged, WaiterEvent.CheckDue),
             ],
-            WaiterState.Withdrawing when !holds => WithFailures([(isQueued ? WaiterEvent.Completed : WaiterEvent.Dropped, left)]),
-            WaiterState.Suspending when !holds => WithFailures([(WaiterEvent.Completed, paused)]),
-            WaiterState.Withdrawing or WaiterState.Suspending => WithFailures(granted),
+            WaiterState.LeavingAfterTimeout when !holds => WithFailures([(isQueued ? WaiterEvent.Completed : WaiterEvent.Dropped, left)]),
+            WaiterState.PausingForDrain when !holds => WithFailures([(WaiterEvent.Completed, paused)]),
+            WaiterState.LeavingAfterTimeout or WaiterState.PausingForDrain => WithFailures(granted),
             WaiterState.Delivering => WithFailures([(WaiterEvent.Completed, stored)]),
             WaiterState.AwaitingRetry => shared,
 
             // These writes are retried until they succeed.
-            WaiterState.Pausing => [(WaiterEvent.Completed, paused)],
-            WaiterState.Leaving => [(WaiterEvent.Completed, left)],
-            WaiterState.GivingBack => [(WaiterEvent.Completed, holds ? Stored.GivenBack : left)],
+            WaiterState.PausingForRetry => [(WaiterEvent.Completed, paused)],
+            WaiterState.CleaningUpRetryable => [(WaiterEvent.Completed, left)],
+            WaiterState.CleaningUpAbandoned => [(WaiterEvent.Completed, holds ? Stored.GivenBack : left)],
             _ => [],
         };
 

@@ -102,7 +102,7 @@ internal sealed class LeaseStore
 /// <remarks>
 /// Changes are batched, so a decision can see grants that the same write is only about to store, and that have no fencing token yet. Both
 /// states have those tokens filled in, and may be shown to a client. No write takes one of its own grants back
-/// (<c>Acquisition.GiveBackAsync</c>), so every holder in them really got its lease.
+/// (<c>Acquisition.CleanUpAbandonedAsync</c>), so every holder in them really got its lease.
 /// </remarks>
 /// <param name="Before">The document that the decision saw.</param>
 /// <param name="After">The document that the decision produced. A later change in the same write may have changed it again.</param>

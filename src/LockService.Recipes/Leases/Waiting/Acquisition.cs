@@ -175,13 +175,13 @@ internal sealed class Acquisition(
         {
             WaiterState.Joining => new(await JoinAsync(cancellationToken)),
             WaiterState.Queued => new(await WaitForGrantAsync(cancellationToken)),
-            WaiterState.Withdrawing => new(await WithdrawAsync()),
-            WaiterState.Suspending => new(await SuspendAsync()),
+            WaiterState.LeavingAfterTimeout => new(await LeaveAfterTimeoutAsync()),
+            WaiterState.PausingForDrain => new(await PauseForDrainAsync()),
             WaiterState.Delivering => new(WaiterEvent.Completed, await DeliverAsync(cancellationToken)),
-            WaiterState.Pausing => new(await PauseAsync()),
+            WaiterState.PausingForRetry => new(await PauseAsync()),
             WaiterState.AwaitingRetry => new(await WaitForRetryAsync()),
-            WaiterState.Leaving => new(await LeaveAsync()),
-            WaiterState.GivingBack => new(await GiveBackAsync()),
+            WaiterState.CleaningUpRetryable => new(await CleanUpRetryableAsync()),
+            WaiterState.CleaningUpAbandoned => new(await CleanUpAbandonedAsync()),
             _ => throw new UnreachableException($"The state {_state} has no operation."),
         };
 
@@ -240,7 +240,7 @@ internal sealed class Acquisition(
         }
     }
 
-    private async Task<WaiterEvent> WithdrawAsync()
+    private async Task<WaiterEvent> LeaveAfterTimeoutAsync()
     {
         LeaseChange change = await ChangeAsync(document => Admission.Withdraw(document, request.Node));
         _blocking = change.After;
@@ -252,7 +252,7 @@ internal sealed class Acquisition(
         return change.Before.WaiterOf(request.Node) is null ? WaiterEvent.Dropped : WaiterEvent.Completed;
     }
 
-    private async Task<WaiterEvent> SuspendAsync()
+    private async Task<WaiterEvent> PauseForDrainAsync()
     {
         // The time counts from now, because the request may have arrived long after the drain began.
         using var limit = new CancellationTokenSource(InstanceLifetime.DrainTimeout, clock);
@@ -272,7 +272,7 @@ internal sealed class Acquisition(
         return WaiterEvent.Completed;
     }
 
-    private async Task<WaiterEvent> LeaveAsync()
+    private async Task<WaiterEvent> CleanUpRetryableAsync()
     {
         if (HasLease((await ChangeAsync(document => document.Leave(request.Node))).Before))
         {
@@ -284,7 +284,7 @@ internal sealed class Acquisition(
         return WaiterEvent.Completed;
     }
 
-    private async Task<WaiterEvent> GiveBackAsync()
+    private async Task<WaiterEvent> CleanUpAbandonedAsync()
     {
         // A release that is batched with this change must skip the waiter. Otherwise the write would grant the lease and end it again, and
         // reject the requests in between because of a holder that never existed.

@@ -46,53 +46,55 @@ internal static class WaiterStateMachine
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
             (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
             (WaiterState.Joining, WaiterEvent.NotApplied) => new(WaiterState.Done, WaiterResponse.Failure),
-            (WaiterState.Joining, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
+            (WaiterState.Joining, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
 
             (WaiterState.Queued, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Queued, WaiterEvent.TimedOut) => new(WaiterState.Withdrawing),
-            (WaiterState.Queued, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
-            (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.Suspending),
+            (WaiterState.Queued, WaiterEvent.TimedOut) => new(WaiterState.LeavingAfterTimeout),
+            (WaiterState.Queued, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
+            (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.PausingForDrain),
             (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Task: WaiterTask.PublishLiveness),
             (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Task: WaiterTask.Resynchronize),
             (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckDocument),
 
             // A grant that commits before the withdrawal wins, although the wait has timed out.
-            (WaiterState.Withdrawing, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Withdrawing, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Rejected),
-            (WaiterState.Withdrawing, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
+            (WaiterState.LeavingAfterTimeout, WaiterEvent.Granted) => new(WaiterState.Delivering),
+            (WaiterState.LeavingAfterTimeout, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Rejected),
+            (WaiterState.LeavingAfterTimeout, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
 
-            (WaiterState.Suspending, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Suspending, WaiterEvent.Completed) => new(
-                isRetryable ? WaiterState.AwaitingRetry : WaiterState.GivingBack,
+            (WaiterState.PausingForDrain, WaiterEvent.Granted) => new(WaiterState.Delivering),
+            (WaiterState.PausingForDrain, WaiterEvent.Completed) => new(
+                isRetryable ? WaiterState.AwaitingRetry : WaiterState.CleaningUpAbandoned,
                 WaiterResponse.Draining
             ),
 
             (WaiterState.Delivering, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Granted),
 
             // These are the states before the response. In each of them, the waiter may still be listed, or hold the lease.
-            (<= WaiterState.Delivering, WaiterEvent.Failed) => Abandon(WaiterResponse.OutcomeUnknown, isRetryable),
-            (<= WaiterState.Delivering, WaiterEvent.Disconnected) => Abandon(WaiterResponse.Cancelled, isRetryable),
+            (<= WaiterState.Delivering, WaiterEvent.Failed) => Interrupt(WaiterResponse.OutcomeUnknown, isRetryable),
+            (<= WaiterState.Delivering, WaiterEvent.Disconnected) => Interrupt(WaiterResponse.Cancelled, isRetryable),
 
-            (WaiterState.Pausing, WaiterEvent.Completed) => new(WaiterState.AwaitingRetry),
+            (WaiterState.PausingForRetry, WaiterEvent.Completed) => new(WaiterState.AwaitingRetry),
 
             // Dropped is the expected outcome here: the retry has arrived and has taken over this waiter's position.
-            (WaiterState.AwaitingRetry, WaiterEvent.Dropped or WaiterEvent.Granted or WaiterEvent.TimedOut) => new(WaiterState.Leaving),
+            (WaiterState.AwaitingRetry, WaiterEvent.Dropped or WaiterEvent.Granted or WaiterEvent.TimedOut) => new(
+                WaiterState.CleaningUpRetryable
+            ),
             (WaiterState.AwaitingRetry, WaiterEvent.Stopping) => new(WaiterState.Done),
             (WaiterState.AwaitingRetry, WaiterEvent.Reconnected) => new(WaiterState.AwaitingRetry, Task: WaiterTask.Resynchronize),
 
-            (WaiterState.Leaving or WaiterState.GivingBack, WaiterEvent.Completed) => new(WaiterState.Done),
+            (WaiterState.CleaningUpRetryable or WaiterState.CleaningUpAbandoned, WaiterEvent.Completed) => new(WaiterState.Done),
 
             _ => throw new UnreachableException(
                 $"Internal error: a waiter in state {state} received the event {@event}. Please report this bug."
             ),
         };
 
-    private static WaiterTransition Leave(WaiterResponse response, bool isRetryable) =>
-        new(isRetryable ? WaiterState.Leaving : WaiterState.GivingBack, response);
+    private static WaiterTransition CleanUp(WaiterResponse response, bool isRetryable) =>
+        new(isRetryable ? WaiterState.CleaningUpRetryable : WaiterState.CleaningUpAbandoned, response);
 
     /// <summary>A client that gets no definite response retries, so a retryable request keeps its position.</summary>
-    private static WaiterTransition Abandon(WaiterResponse response, bool isRetryable) =>
-        new(isRetryable ? WaiterState.Pausing : WaiterState.GivingBack, response);
+    private static WaiterTransition Interrupt(WaiterResponse response, bool isRetryable) =>
+        new(isRetryable ? WaiterState.PausingForRetry : WaiterState.CleaningUpAbandoned, response);
 }
 
 /// <summary>The next state, and the actions to execute on entering it.</summary>
@@ -112,25 +114,27 @@ internal enum WaiterState
     Queued,
 
     /// <summary>Writing: removes the waiter because the wait has timed out.</summary>
-    Withdrawing,
+    LeavingAfterTimeout,
 
     /// <summary>Writing: pauses the waiter during a drain, so that it cannot be granted a lease after a 503 response.</summary>
-    Suspending,
+    PausingForDrain,
 
     /// <summary>Preparing the response for a granted lease, which includes a renewal if the grant is old.</summary>
     Delivering,
 
-    /// <summary>Writing: pauses the waiter of a disconnected client, so that others skip it.</summary>
-    Pausing,
+    /// <summary>
+    /// Writing: pauses the waiter of a client that got no definite response, so that it is skipped but keeps its position for a retry.
+    /// </summary>
+    PausingForRetry,
 
     /// <summary>Waiting up to 10 s for a retry with the same idempotency key, by a client that may not have got a response.</summary>
     AwaitingRetry,
 
-    /// <summary>Writing: removes the waiter, and keeps a granted lease for a retry.</summary>
-    Leaving,
+    /// <summary>Writing: removes the waiter, but keeps a granted lease, because a retry may return it.</summary>
+    CleaningUpRetryable,
 
-    /// <summary>Writing: removes the waiter, and releases a granted lease.</summary>
-    GivingBack,
+    /// <summary>Writing: removes the waiter, and releases a granted lease, because no retry can claim either.</summary>
+    CleaningUpAbandoned,
 
     Done,
 }
