@@ -4,14 +4,13 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
-using LockService.Store.Pages;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
-/// Translates a change of a <see cref="LeaseDocument"/> into the other operations of the same transaction: lease znodes, idempotency records,
-/// and notifications for other instances (<see cref="GrantNotices"/>). After the commit it notifies the local waiters.
+/// Translates a change of a document (<see cref="LeaseDiff"/>) into the other operations of the same transaction: lease znodes, idempotency
+/// records, and notifications for other instances (<see cref="GrantNotices"/>). After the commit it notifies the local waiters.
 /// </summary>
 /// <remarks>
 /// Invariant: every write to an existing document checks or deletes a uniquely named child of the state that it read. A znode's version
@@ -35,72 +34,61 @@ internal sealed class LeaseNodes(
     /// </summary>
     private const int MaxNotices = 200;
 
-    internal void AddTo(AtomicWrite write, string path, LeaseDocument? before, LeaseDocument? after)
+    internal void AddTo(AtomicWrite write, string path, LeaseDocument? before, LeaseDocument after)
     {
         LeaseDocument old = before ?? LeaseDocument.Empty;
-        // Whether the write already guards against a re-created document, by creating the document or by deleting one of its children.
-        bool isProved = before is null;
+        var diff = LeaseDiff.Between(old, after);
+
         // Ending a lease and granting the next one must work even if the storage quota is used up, so this write is exempt by default. Only
         // new requests and new settings are checked against the quotas.
-        using AtomicWrite.ChargeScope exempt = write.ChargeTo(after!.Account, QuotaClass.Exempt);
+        using AtomicWrite.ChargeScope exempt = write.ChargeTo(after.Account, QuotaClass.Exempt);
         DeclareNewSettings(write, old, after);
-        foreach (LeaseEnd end in after.EndedLeases)
+        foreach ((Holder ended, LeaseEnd end) in diff.Ended)
         {
-            if (old.HolderOf(end.Node) is not { } ended)
-            {
-                continue;
-            }
-
             string lease = $"{path}/{end.Node}";
-            findings.BindingsOf(lease)?.AddTo(write, IsFollowed(end, after));
-
+            findings.BindingsOf(lease)?.AddTo(write, hasDelay: end.Delay is not null);
             LeaseEndNotice.AddDeletion(write, lease, end.Version, end.Reason);
             if (end.Reason == LeaseEventType.Revoked && !ended.IsDelay)
             {
                 RevocationNotice.AddNotice(write, options.Root, ended.Token);
             }
-
-            isProved = true;
         }
 
-        if (old.Placeholder is { } former && former != after.Placeholder)
+        if (diff.RemovedPlaceholder is { } former)
         {
             write.Delete($"{path}/{former}", -1);
-            isProved = true;
         }
 
+        // Creating the document, or deleting one of its children, already guards against a re-created document.
+        bool isProved = before is null || diff.Ended.Count > 0 || diff.RemovedPlaceholder is not null;
         if (!isProved)
         {
             write.Check($"{path}/{old.Placeholder ?? old.Holders[0].Node}", -1);
         }
 
         LeasePages.AddChangeTo(write, path, old, after);
-        if (after.Placeholder is { } placeholder && placeholder != old.Placeholder)
+        if (diff.NewPlaceholder is { } placeholder)
         {
             write.CreateListed($"{path}/{placeholder}", Placeholder.RecordOf(placeholder, lifetime.Id).ToBytes());
         }
 
-        foreach (Holder holder in after.Holders)
+        foreach (Holder holder in diff.NewHolders)
         {
-            if (holder.IsPending && old.HolderOf(holder.Node) is null)
+            bool isNew = holder.Grant is { } grant && IsNewRequest(grant, old);
+            string? account = (holder.Grant?.Lease ?? holder.Record)?.Account;
+            using AtomicWrite.ChargeScope charge = write.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
+            AddLease(write, path, holder);
+        }
+
+        foreach ((_, LeaseEnd end) in diff.Ended)
+        {
+            if (end.Delay is { } delay)
             {
-                bool isNew = holder.Grant is { } grant && IsNewRequest(grant, old);
-                string? account = (holder.Grant?.Lease ?? holder.Record)?.Account;
-                using AtomicWrite.ChargeScope charge = write.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
-                AddLease(write, path, holder);
+                findings.BindingsOf($"{path}/{end.Node}")?.PassTo(write, $"{path}/{delay.Node}");
             }
         }
 
-        foreach (LeaseEnd end in after.EndedLeases)
-        {
-            if (IsFollowed(end, after))
-            {
-                findings.BindingsOf($"{path}/{end.Node}")?.PassTo(write, $"{path}/{end.Delay!.Node}");
-            }
-        }
-
-        (List<Waiter> removed, List<Waiter> added) = ListChanges.Between(old.Waiters, after.Waiters);
-        foreach (Waiter waiter in added.ExceptBy(removed.Select(waiter => waiter.Node), waiter => waiter.Node))
+        foreach (Waiter waiter in diff.NewWaiters)
         {
             Invariant.Check(
                 Array.FindAll(after.Waiters, other => other.Node == waiter.Node).Length == 1,
@@ -119,38 +107,29 @@ internal sealed class LeaseNodes(
             }
         }
 
-        IEnumerable<Waiter> dropped = DroppedWaiters(removed, added, after);
-        foreach (Waiter waiter in dropped.Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
+        foreach (Waiter waiter in WaitersToNotify(diff).Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
         {
             AddNotice(write, waiter);
         }
     }
 
-    internal void OnCommitted(string path, LeaseDocument? before, LeaseDocument? after, CommitResult written)
+    internal void OnCommitted(string path, LeaseDocument? before, LeaseDocument after, CommitResult written)
     {
-        LeaseDocument old = before ?? LeaseDocument.Empty;
-        foreach (LeaseEnd end in after!.EndedLeases)
+        var diff = LeaseDiff.Between(before ?? LeaseDocument.Empty, after);
+        foreach ((Holder holder, LeaseEnd end) in diff.Ended)
         {
-            if (old.HolderOf(end.Node) is { } holder)
+            string lease = $"{path}/{end.Node}";
+            findings.SetBindings(lease, null);
+            TimeSpan? held = observer.Forget(lease);
+            if (!holder.IsDelay)
             {
-                string lease = $"{path}/{end.Node}";
-                findings.SetBindings(lease, null);
-                TimeSpan? held = observer.Forget(lease);
-                if (!holder.IsDelay)
-                {
-                    metrics.Ended(path, end, held);
-                    audit.Report(Describe(LeaseResource.At(path), holder, end));
-                }
+                metrics.Ended(path, end, held);
+                audit.Report(Describe(LeaseResource.At(path), holder, end));
             }
         }
 
-        foreach (Holder holder in after.Holders)
+        foreach (Holder holder in diff.NewHolders)
         {
-            if (!holder.IsPending || old.HolderOf(holder.Node) is not null)
-            {
-                continue;
-            }
-
             if (holder.Grant is { } grant && localWaiters.Find(holder.Node) is { } caller)
             {
                 caller.Grant(new HeldLease(grant.Lease, written.Zxid), grant.SentAt);
@@ -165,15 +144,14 @@ internal sealed class LeaseNodes(
             }
         }
 
-        if (after.Placeholder is { } placeholder && placeholder != old.Placeholder && Placeholder.IsTimed(placeholder))
+        if (diff.NewPlaceholder is { } placeholder && Placeholder.IsTimed(placeholder))
         {
             var held = new HeldLease(Placeholder.RecordOf(placeholder, lifetime.Id), written.Zxid);
             observer.Track($"{path}/{placeholder}", 0, held, isCached: false);
             observer.Prioritize($"{path}/{placeholder}");
         }
 
-        (List<Waiter> removed, List<Waiter> added) = ListChanges.Between(old.Waiters, after.Waiters);
-        foreach (Waiter waiter in DroppedWaiters(removed, added, after))
+        foreach (Waiter waiter in WaitersToNotify(diff))
         {
             localWaiters.Find(waiter.Node)?.Notify(WaiterNotification.Dropped);
         }
@@ -236,13 +214,6 @@ internal sealed class LeaseNodes(
         }
     }
 
-    /// <summary>
-    /// Whether a lease is replaced by a lock delay that still exists after this write. A force-release that is batched into the same write
-    /// may already have ended that delay. A delay that exists takes over the lease's znodes in Curator or kazoo locks
-    /// (<see cref="LeaseBindings.PassTo"/>).
-    /// </summary>
-    private static bool IsFollowed(LeaseEnd end, LeaseDocument after) => end.Delay is { } delay && after.HolderOf(delay.Node) is not null;
-
     private void AddLease(AtomicWrite write, string path, Holder holder)
     {
         string lease = $"{path}/{holder.Node}";
@@ -273,12 +244,6 @@ internal sealed class LeaseNodes(
         write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
-    /// <summary>The waiters of live instances that this write removes without granting them a lease.</summary>
-    private IEnumerable<Waiter> DroppedWaiters(List<Waiter> removed, List<Waiter> added, LeaseDocument after)
-    {
-        IEnumerable<string> granted = after.Holders.Where(holder => holder.Grant is not null).Select(holder => holder.Node);
-        return removed
-            .ExceptBy(added.Select(waiter => waiter.Node).Concat(granted), waiter => waiter.Node)
-            .Where(waiter => !findings.IsGone(waiter.Session));
-    }
+    /// <summary>The dropped waiters whose instances are not known to be dead.</summary>
+    private IEnumerable<Waiter> WaitersToNotify(LeaseDiff diff) => diff.DroppedWaiters.Where(waiter => !findings.IsGone(waiter.Session));
 }

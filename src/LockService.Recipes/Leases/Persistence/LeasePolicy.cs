@@ -138,7 +138,7 @@ internal sealed class LeasePolicy(
     {
         if (!HasNode(after))
         {
-            nodes.AddTo(write, path, before.Content, after);
+            nodes.AddTo(write, path, before.Content, after!);
             before.AddRemovalTo(write, path);
             return;
         }
@@ -189,7 +189,7 @@ internal sealed class LeasePolicy(
     }
 
     public void OnCommitted(string path, LeaseDocument? before, LeaseDocument? after, CommitResult written) =>
-        nodes.OnCommitted(path, before, after, written);
+        nodes.OnCommitted(path, before, after!, written);
 
     private Holder WithGrantTimes(Holder holder, DateTimeOffset now)
     {

@@ -1,0 +1,53 @@
+using LockService.Store.Pages;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>
+/// The net change that one write makes to a <see cref="LeaseDocument"/>. A write batches several decisions, so an entry can be added and
+/// removed again within it. Such an entry is never stored, and does not appear here.
+/// </summary>
+/// <param name="Ended">The stored leases and delays that end.</param>
+/// <param name="NewHolders">The leases and delays that begin.</param>
+/// <param name="NewWaiters">The requests that start to wait.</param>
+/// <param name="DroppedWaiters">The stored waiters that are removed without a lease.</param>
+/// <param name="RemovedPlaceholder">The placeholder to delete, or null.</param>
+/// <param name="NewPlaceholder">The placeholder to create, or null.</param>
+internal sealed record LeaseDiff(
+    List<(Holder Holder, LeaseEnd End)> Ended,
+    Holder[] NewHolders,
+    Waiter[] NewWaiters,
+    Waiter[] DroppedWaiters,
+    string? RemovedPlaceholder,
+    string? NewPlaceholder
+)
+{
+    /// <summary>Compares the stored document with that of the pending write. This is a pure function.</summary>
+    internal static LeaseDiff Between(LeaseDocument before, LeaseDocument after)
+    {
+        List<(Holder, LeaseEnd)> ended = [];
+        foreach (LeaseEnd end in after.EndedLeases)
+        {
+            if (before.HolderOf(end.Node) is { } holder)
+            {
+                // A force-release in the same write may already have ended the delay that follows the lease.
+                bool hasDelayEnded = end.Delay is { } delay && after.HolderOf(delay.Node) is null;
+                ended.Add((holder, hasDelayEnded ? end with { Delay = null } : end));
+            }
+        }
+
+        Holder[] newHolders = Array.FindAll(after.Holders, holder => holder.IsPending && before.HolderOf(holder.Node) is null);
+
+        // A waiter that was only updated, for example paused, is in both lists.
+        (List<Waiter> removed, List<Waiter> added) = ListChanges.Between(before.Waiters, after.Waiters);
+        IEnumerable<string> remaining = added.Select(waiter => waiter.Node).Concat(newHolders.Select(holder => holder.Node));
+        bool keepsPlaceholder = before.Placeholder == after.Placeholder;
+        return new LeaseDiff(
+            ended,
+            newHolders,
+            NewWaiters: [.. added.ExceptBy(removed.Select(waiter => waiter.Node), waiter => waiter.Node)],
+            DroppedWaiters: [.. removed.ExceptBy(remaining, waiter => waiter.Node)],
+            RemovedPlaceholder: keepsPlaceholder ? null : before.Placeholder,
+            NewPlaceholder: keepsPlaceholder ? null : after.Placeholder
+        );
+    }
+}
