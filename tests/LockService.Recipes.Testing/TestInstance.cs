@@ -94,7 +94,7 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal OnceRecipe Once => _instance.Once;
 
-    internal LeaseObserver Leases => _instance.Get<LeaseObserver>();
+    internal LeaseTable Leases => _instance.Get<LeaseTable>();
 
     /// <summary>The log of forced releases.</summary>
     internal FakeLogCollector LockLog { get; } = new();

@@ -176,11 +176,11 @@ internal sealed class ContenderWaits(
 }
 
 /// <summary>Renews and releases a lease on a bridged lock that has not been returned to its client yet.</summary>
-internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseObserver observer, CommitPipelines pipelines)
+internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseTable leaseTable, CommitPipelines pipelines)
 {
     internal static StoreUnavailableException Lost() => new("The request lost its position in the queue of waiters.");
 
-    internal int VersionOf(LeaseRequest request) => observer.Known(request.Lease.Path)?.Version ?? 0;
+    internal int VersionOf(LeaseRequest request) => leaseTable.Known(request.Lease.Path)?.Version ?? 0;
 
     internal Task<LeaseGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
         renewer.RenewAsync(request.Lease, terms.WithRecord(record, request.Lease), pipelines.NewDeadline(), CancellationToken.None);

@@ -15,7 +15,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// </summary>
 internal sealed class AssignmentDispatcher(
     GroupReader groupReader,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     IdempotentRequests idempotency,
     StoreReader store,
     CommitPipelines pipelines,
@@ -61,7 +61,7 @@ internal sealed class AssignmentDispatcher(
     private Task<AssignmentResult> LongPollAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
         feeds.WaitUntilAsync(
             lease.Resource.Path,
-            () => new MemberFeed(observer, clock, lease.Resource) { ReportsAssignmentChanges = true },
+            () => new MemberFeed(leaseTable, clock, lease.Resource) { ReportsAssignmentChanges = true },
             token => AssignOnceAsync(lease, options, token),
             result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
             options.Wait,

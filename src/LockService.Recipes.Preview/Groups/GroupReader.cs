@@ -11,11 +11,11 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>
-/// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseObserver"/>, which tracks their expiry.
+/// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseTable"/>, which tracks their expiry.
 /// </summary>
 internal sealed class GroupReader(
     LeaseReader leaseReader,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     StoreReader store,
     BatchedReads reads,
     DirectoryIndexes indexes,
@@ -188,13 +188,13 @@ internal sealed class GroupReader(
             {
                 (string name, MemberRecord record) = members[i];
                 string path = group.Child(record.Lease);
-                observer.Track(path, node, lease);
+                leaseTable.Track(path, node, lease);
                 yield return new GroupMember(
                     name,
                     GroupState.ToUtf8(record.Data),
                     record.Weight,
                     record.Since,
-                    observer.Remaining(path) ?? lease.Lease
+                    leaseTable.Remaining(path) ?? lease.Lease
                 );
             }
         }

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Preview.Groups;
 internal sealed class GroupWatches(
     GroupStateReads stateReads,
     OverdueLeases overdue,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     FeedRegistry<GroupEvent> feeds,
     TimeProvider clock
 )
@@ -19,7 +19,7 @@ internal sealed class GroupWatches(
         ArgumentNullException.ThrowIfNull(condition);
         return feeds.WaitUntilAsync(
             group.Path,
-            () => new MemberFeed(observer, clock, group),
+            () => new MemberFeed(leaseTable, clock, group),
             token => ReadAsync(group, token),
             condition.IsMetBy,
             condition.Wait,
@@ -32,7 +32,7 @@ internal sealed class GroupWatches(
     {
         return await feeds.SubscribeAsync(
             group.Path,
-            () => new MemberFeed(observer, clock, group),
+            () => new MemberFeed(leaseTable, clock, group),
             ReadSnapshotAsync,
             lastEventId,
             cancellationToken

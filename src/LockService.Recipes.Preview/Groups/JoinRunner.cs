@@ -89,17 +89,17 @@ internal sealed class JoinRunner(
 }
 
 /// <summary>Reports committed joins to the expiry tracking and the metrics.</summary>
-internal sealed class JoinTracker(LeaseObserver observer, IExpiryHandler expiry, LeaseMetrics metrics, TimeProvider clock)
+internal sealed class JoinTracker(LeaseTable leaseTable, LeaseMetrics metrics, TimeProvider clock)
 {
     internal void OnCommitted(GroupJoin join, CommitResult written)
     {
         if (join.OldLease is { } oldLease)
         {
-            metrics.Ended(join.Resource, new LeaseEnd("", LeaseEventType.Revoked), observer.Forget(oldLease));
+            metrics.Ended(join.Resource, new LeaseEnd("", LeaseEventType.Revoked), leaseTable.Forget(oldLease));
         }
 
         var held = new HeldLease(join.Record, written.Zxid);
-        observer.Observe(join.Lease.Path, 0, join.Record.Lease, expiry, held, clock.GetElapsedTime(join.SentAt));
+        leaseTable.Observe(join.Lease.Path, 0, join.Record.Lease, LeaseType.Resource, held, clock.GetElapsedTime(join.SentAt));
         metrics.Granted(join.Resource, clock.GetElapsedTime(join.ArrivedAt));
     }
 }

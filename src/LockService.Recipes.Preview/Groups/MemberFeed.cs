@@ -12,7 +12,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// Turns changes of a group's member znodes into <see cref="GroupEvent"/>s. Lease znodes are ignored, because they change with every
 /// renewal and are replaced by a rejoin. Not thread-safe; the base class serializes calls.
 /// </summary>
-internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, LeaseResource group) : Feed<GroupEvent>(group.Path)
+internal sealed class MemberFeed(LeaseTable leaseTable, TimeProvider clock, LeaseResource group) : Feed<GroupEvent>(group.Path)
 {
     /// <summary>The published state of each member, by the name of its member znode.</summary>
     private readonly Dictionary<string, (MemberRecord Record, long Zxid)> _members = [];
@@ -81,7 +81,7 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
             {
                 bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) previous);
                 _members[name] = (record, node.Stat.ModifiedZxid);
-                observer.Prioritize(group.Child(record.Lease));
+                leaseTable.Prioritize(group.Child(record.Lease));
                 if (previous.Zxid != node.Stat.ModifiedZxid)
                 {
                     Publish(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
@@ -96,17 +96,17 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
 
     /// <summary>
     /// Publishes no events. The base class calls this method at least every 5 s, and this feed uses the calls to tell the
-    /// <see cref="LeaseObserver"/> that clients are watching the members' leases. If many leases expire at once, the observer ends these
+    /// <see cref="LeaseTable"/> that clients are watching the members' leases. If many leases expire at once, this instance ends these
     /// leases first, so subscribers learn of an expiry promptly.
     /// </summary>
     protected override TimeSpan? EmitDueEvents()
     {
         if (_nextPrioritization.HasPassed(clock))
         {
-            _nextPrioritization = Deadline.After(LeaseObserver.PriorityRefreshInterval, clock);
+            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
             foreach ((MemberRecord record, _) in _members.Values)
             {
-                observer.Prioritize(group.Child(record.Lease));
+                leaseTable.Prioritize(group.Child(record.Lease));
             }
         }
 
@@ -119,7 +119,7 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
             GroupState.ToUtf8(record.Data),
             record.Weight,
             record.Since,
-            observer.Remaining(group.Child(record.Lease)) ?? TimeSpan.Zero
+            leaseTable.Remaining(group.Child(record.Lease)) ?? TimeSpan.Zero
         );
 
     private void Publish(GroupEventType type, string node, MemberRecord record) =>

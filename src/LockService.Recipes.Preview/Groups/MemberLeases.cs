@@ -18,7 +18,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// are bound to the lease (<see cref="LeaseBindings"/>).
 /// </summary>
 internal sealed class MemberLeases(
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     LeaseBindingsReader bindings,
     LeaseReader leaseReader,
     LeaseMetrics metrics,
@@ -31,13 +31,13 @@ internal sealed class MemberLeases(
     public async Task<bool> EndAsync(Lease lease, LeaseEnd end, Deadline deadline, IdempotencyRecord? record = null)
     {
         // The lease's znode names the znode that reserves the member's name.
-        HeldLease? held = observer.Known(lease.Path)?.Content as HeldLease ?? (await leaseReader.FindAsync([lease], deadline))[0]?.Held;
+        HeldLease? held = leaseTable.Known(lease.Path)?.Content as HeldLease ?? (await leaseReader.FindAsync([lease], deadline))[0]?.Held;
         if (held is null)
         {
             return false;
         }
 
-        var deletion = new MemberDeletion(observer, bindings, store, options.Root, lease, held.Record, end);
+        var deletion = new MemberDeletion(leaseTable, bindings, store, options.Root, lease, held.Record, end);
         if (await transactions.RunAsync([deletion], () => deletion.IsPossible, write => record?.AddTo(write, "true"u8), deadline) is null)
         {
             return false;
@@ -53,7 +53,7 @@ internal sealed class MemberLeases(
     /// <summary>Records that a member's lease has ended, and schedules the deletion of the group in case it is now empty.</summary>
     private void OnEnded(Lease lease, LeaseEnd end)
     {
-        metrics.Ended(lease.Resource.Path, end, observer.Forget(lease.Path));
+        metrics.Ended(lease.Resource.Path, end, leaseTable.Forget(lease.Path));
         emptyGroups.Schedule(lease.Resource.Path);
     }
 
@@ -93,7 +93,7 @@ internal sealed class MemberLeases(
     /// write if either assumption is wrong, and the next attempt reads the znodes.
     /// </remarks>
     private sealed class MemberDeletion(
-        LeaseObserver observer,
+        LeaseTable leaseTable,
         LeaseBindingsReader bindings,
         StoreReader store,
         string root,
@@ -122,7 +122,7 @@ internal sealed class MemberLeases(
         {
             if (nodes[0] is not { Stat: var stat })
             {
-                observer.Forget(lease.Path);
+                leaseTable.Forget(lease.Path);
                 IsPossible = false;
                 return;
             }

@@ -13,7 +13,7 @@ namespace LockService.Recipes.Hosting;
 internal sealed class InstanceMetrics(
     SessionManager sessions,
     QueueStatistics statistics,
-    LeaseObserver leases,
+    LeaseTable leases,
     StoreQuotas quotas,
     IEnumerable<WaiterKind> waiters,
     CoordinationOptions options

@@ -34,6 +34,7 @@ internal sealed class Lifecycle(ServiceProvider container)
 
         SessionManager sessions = Get<SessionManager>();
         Get<InstanceLifetime>().Start(() => sessions.IsReady, () => sessions.IsSlow);
+        Get<LeaseObserver>().Start();
         Get<CommitPipelines>().Start();
         Get<TurnTaking>().Start();
         Get<RemoteGrantWatcher>().Start();

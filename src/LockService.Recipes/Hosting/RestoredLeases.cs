@@ -1,3 +1,4 @@
+using LockService.Recipes.Leases.Expiry;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Deliveries;
@@ -49,7 +50,7 @@ internal sealed partial class RestoredLeases(Coordination instance, long restore
         Log.Started(logger);
         foreach (LeaseKind kind in LeaseKind.All)
         {
-            await ExpireBelowAsync($"{root}/{kind.Folder}", depth: 2, instance.Get<IExpiryHandler>(), cancellationToken);
+            await ExpireBelowAsync($"{root}/{kind.Folder}", depth: 2, instance.Get<LeaseExpiry>(), cancellationToken);
         }
 
         string backlogs = QueueTree.Backlogs(root);

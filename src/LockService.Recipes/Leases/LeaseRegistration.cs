@@ -20,15 +20,17 @@ internal static class LeaseRegistration
     {
         services.AddSingleton(provider => new WaiterKind("leases", provider.GetRequiredService<LocalWaiters>().Limit));
         services.AddSingleton<ExpiryReminders>();
+        services.AddSingleton<LeaseTable>();
         services.AddSingleton<LeaseObserver>();
         services.AddSingleton<LeaseRefresh>();
         services.AddSingleton<DeletionWatcher>();
-        services.AddSingleton<LeaseTimes>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LeaseTimes>(provider, LeaseType.Resource, "lease-times"));
         services.AddSingleton<LeaseSweeps>();
         services.AddSingleton<Func<ILeaseScanner, LeaseSweep>>(provider =>
             scanner => ActivatorUtilities.CreateInstance<LeaseSweep>(provider, scanner)
         );
-        services.AddSingleton<IExpiryHandler, LeaseExpiry>();
+        services.AddSingleton<LeaseExpiry>();
+        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<LeaseExpiry>());
         services.AddSingleton<OverdueLeases>();
         services.AddSingleton<LeaseMetrics>();
         services.AddSingleton<LeaseRepair>();
@@ -68,11 +70,7 @@ internal static class LeaseRegistration
             services.AddSingleton<ILeaseScanner>(provider => ActivatorUtilities.CreateInstance<DocumentScanner>(provider, kind));
         }
 
-        // Lazy breaks a dependency cycle: the LeaseStore needs the expiry tracking for each lease that it writes, and the expiry handler
-        // needs the LeaseStore to end an expired lease.
-        services.AddSingleton(provider => new Lazy<IExpiryHandler>(provider.GetRequiredService<IExpiryHandler>));
-
-        // Likewise, a write that reaches the limit on grants starts another write.
+        // Lazy breaks a dependency cycle: a write that reaches the limit on grants starts another write.
         services.AddSingleton(provider => new Lazy<WaiterRecovery>(provider.GetRequiredService<WaiterRecovery>));
 
         // This includes the leases of disabled features, which the stable lease routes can still renew.

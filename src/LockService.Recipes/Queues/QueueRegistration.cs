@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Administration;
 using LockService.Recipes.Queues.Cleanup;
 using LockService.Recipes.Queues.Deliveries;
@@ -29,6 +30,7 @@ internal static class QueueRegistration
         services.AddSingleton<TransitionWriter>();
         services.AddSingleton<QueueTransactions>();
         services.AddSingleton<DeliveryWriter>();
+        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<DeliveryWriter>());
         services.AddSingleton<DelayTimers>();
         services.AddSingleton<TtlTimers>();
         services.AddSingleton<MessageLeaser>();
@@ -44,7 +46,7 @@ internal static class QueueRegistration
         services.AddSingleton<QueueSweep>();
         services.AddSingleton<DeliverySweep>();
         services.AddKeyedSingleton(DeliverySweep.TimesZnode, (provider, znode) =>
-            ActivatorUtilities.CreateInstance<LeaseTimes>(provider, provider.GetRequiredService<DeliveryWriter>(), znode!)
+            ActivatorUtilities.CreateInstance<LeaseTimes>(provider, LeaseType.Message, znode!)
         );
         services.AddSingleton<QueueMetrics>();
         services.AddSingleton<QueueStatistics>();

@@ -184,10 +184,10 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Scenario.RunAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
-            var table = here.Get<LeaseObserver>();
-            for (int i = 0; i < LeaseObserver.MaxFullyCached; i++)
+            var table = here.Get<LeaseTable>();
+            for (int i = 0; i < LeaseTable.MaxFullyCached; i++)
             {
-                table.Observe($"/lockservice/locks/other/{i}", 0, s_long.Ttl, here.Get<IExpiryHandler>());
+                table.Observe($"/lockservice/locks/other/{i}", 0, s_long.Ttl, LeaseType.Resource);
             }
 
             LeaseGrant brief = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("brief", s_short, default));

@@ -173,18 +173,24 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 instance.Get<SessionManager>().Current.Status.State != SessionState.Connected
             );
             var logger = new FakeLogger<LeaseObserver>();
-            await using var leases = new LeaseObserver(
+            var leases = new LeaseTable(
                 instance.Get<SessionManager>(),
-                instance.Get<StoreReader>(),
                 instance.Get<SharedClock>(),
                 instance.Get<InstanceCount>(),
+                site.Clock
+            );
+            await using var observer = new LeaseObserver(
+                leases,
+                instance.Get<IEnumerable<IExpiryHandler>>(),
+                instance.Get<SessionManager>(),
+                instance.Get<StoreReader>(),
                 new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreReader>(), instance.Get<CoordinationOptions>()),
-                instance.Get<Lazy<IExpiryHandler>>(),
                 site.Clock,
                 logger
             );
+            observer.Start();
 
-            leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), instance.Get<IExpiryHandler>());
+            leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), LeaseType.Resource);
             await site.PassAsync(TimeSpan.FromSeconds(4));
 
             Assert.Empty(logger.Collector.GetSnapshot());

@@ -1,8 +1,8 @@
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Expiry;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
-using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -89,7 +89,7 @@ public sealed class LostLeaseTests
                 await RepairAsync(other);
             }
 
-            await slow.Get<IExpiryHandler>().ExpireAsync(site.Observer, path, beforeRenewal, default);
+            await slow.Get<LeaseExpiry>().ExpireAsync(site.Observer, path, beforeRenewal, default);
 
             Assert.False(await other.Locks.VerifyAsync("x", grant.FencingToken, default));
             Assert.InRange(await SecondsUntilGrantedAsync(site, other, "x"), 29, 32);

@@ -98,7 +98,7 @@ active [2] proctype Instance() {
   mtype operation;
   byte lease;    /* the name of the client's lease znode; names are never reused */
   byte sent;     /* when the client sent its request */
-  byte seen_at;  /* when the instance first read this version of the lease znode (LeaseObserver) */
+  byte seen_at;  /* when the instance first read this version of the lease znode (LeaseTable) */
   byte grant, i;
 end:
   do

@@ -15,6 +15,8 @@ namespace LockService.Recipes.Leases.Expiry;
 internal sealed class LeaseExpiry(Func<LeaseKind, ILeaseTerminator> terminatorOf, WaiterRecovery recovery, CommitPipelines pipelines)
     : IExpiryHandler
 {
+    public LeaseType Type => LeaseType.Resource;
+
     public TimeSpan? ReadTtl(NodeData node) => LeaseRecord.Parse(node.Data) is { TtlMs: > 0 } record ? record.Lease : null;
 
     /// <summary>

@@ -19,7 +19,7 @@ namespace LockService.Recipes.Leases.Expiry;
 /// sweeps are only a safety net, so those of a large directory are spaced out (<see cref="SweepPace"/>).
 /// </remarks>
 internal sealed class LeaseSweep(
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     StoreReader store,
     InstanceCount instanceCount,
     PeerCommitMonitor peers,
@@ -59,7 +59,7 @@ internal sealed class LeaseSweep(
         if (_partial == 0 || _pace.IsScanDue())
         {
             IReadOnlyList<string> nodes = await store.GetNamesAsync(_parent, cancellationToken);
-            IEnumerable<string> chosen = _partial == 0 ? nodes : observer.WithoutTrackedLeases(_parent, nodes);
+            IEnumerable<string> chosen = _partial == 0 ? nodes : leaseTable.WithoutTrackedLeases(_parent, nodes);
             await scanner.ScanAsync(chosen, errors, cancellationToken);
             _pace.OnScanned(nodes.Count);
         }

@@ -18,14 +18,14 @@ namespace LockService.Recipes.Leases.Expiry;
 /// The leases of messages have a second object of this class, with a znode of its own, so that they cannot crowd out the locks.
 /// </remarks>
 internal sealed class LeaseTimes(
-    LeaseObserver observer,
-    IExpiryHandler expiry,
+    LeaseTable leaseTable,
     SessionManager sessions,
     StoreReader store,
     BatchedReads reads,
     CoordinationOptions options,
     TimeProvider clock,
-    string znode = "lease-times"
+    LeaseType type,
+    string znode
 )
 {
     /// <summary>
@@ -69,10 +69,10 @@ internal sealed class LeaseTimes(
         )[0];
         foreach (SavedLeaseTime noted in SavedLeaseTime.Parse(written))
         {
-            observer.Shorten(noted);
+            leaseTable.Shorten(noted);
         }
 
-        SavedLeaseTime[] known = observer.Unrenewed(expiry, part, MaxEntries);
+        SavedLeaseTime[] known = leaseTable.Unrenewed(type, part, MaxEntries);
         if (known.Length > 0 || written is { Data.Length: > 2 })
         {
             byte[] data = Serialize(known);

@@ -26,7 +26,7 @@ namespace LockService.Recipes.Leases.Holding;
 internal sealed class Renewer(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     TransactionRunner transactions,
     SharedClock sharedClock,
     TimeProvider clock
@@ -73,7 +73,7 @@ internal sealed class Renewer(
     }
 
     private Renewal NewRenewal(Lease lease, RenewTerms terms, SeenLease? seen = null) =>
-        new(this, leaseReader, observer, lease, terms) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
+        new(this, leaseReader, leaseTable, lease, terms) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
 
     private async Task<LeaseGrant?> RunAsync(Renewal renewal, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -149,8 +149,8 @@ internal sealed class Renewer(
         // Find out how much time the client may already have been promised. Another instance may have underestimated the lease's age, and
         // told the client that the lease lasts beyond its maximum hold time. The client relies on that response, so the maximum hold time
         // must not shorten the time that the lease has left now.
-        bool isCountedDown = limited && observer.Known(lease.Path)?.Version == version;
-        TimeSpan promised = isCountedDown ? observer.Remaining(lease.Path) ?? before.Lease : before.Lease;
+        bool isCountedDown = limited && leaseTable.Known(lease.Path)?.Version == version;
+        TimeSpan promised = isCountedDown ? leaseTable.Remaining(lease.Path) ?? before.Lease : before.Lease;
         TimeSpan granted = ttl < left ? ttl : left;
         long lastingMs = (long)Math.Ceiling(Longer(granted, promised).TotalMilliseconds);
         long heldMs = (long)Math.Ceiling(age.TotalMilliseconds);
@@ -167,7 +167,7 @@ internal sealed class Renewer(
     private TimeSpan AgeOf(Lease lease, LeaseRecord held)
     {
         var shared = TimeSpan.FromMilliseconds(held.HeldFrom == 0 ? 0 : sharedClock.Now - held.HeldFrom);
-        return Longer(shared, Longer(held.Age, observer.Age(lease.Path) ?? TimeSpan.Zero));
+        return Longer(shared, Longer(held.Age, leaseTable.Age(lease.Path) ?? TimeSpan.Zero));
     }
 
     private PreparedRenewal? Prepare(SeenLease seen, RenewTerms terms, long arrivedAt)
@@ -186,7 +186,7 @@ internal sealed class Renewer(
     private LeaseGrant Complete(Renewal renewal)
     {
         PreparedRenewal written = renewal.Prepared!;
-        observer.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
+        leaseTable.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
 
         // The client counts the TTL from when it sent the request. After a slow renewal, little of the TTL would be left when the response
         // arrives, so make the client renew again instead of reporting success.
@@ -198,7 +198,7 @@ internal sealed class Renewer(
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     /// <summary>The write of one lease's znode, as a participant of a transaction.</summary>
-    private sealed class Renewal(Renewer renewer, LeaseReader leaseReader, LeaseObserver observer, Lease lease, RenewTerms terms)
+    private sealed class Renewal(Renewer renewer, LeaseReader leaseReader, LeaseTable leaseTable, Lease lease, RenewTerms terms)
         : TransactionParticipant(lease.Resource.Path)
     {
         internal Lease Lease => lease;
@@ -222,7 +222,7 @@ internal sealed class Renewer(
             {
                 Prepared = renewer.Prepare(Seen, terms, ArrivedAt);
             }
-            else if (observer.Known(lease.Path) is (var version, HeldLease held))
+            else if (leaseTable.Known(lease.Path) is (var version, HeldLease held))
             {
                 Prepared = renewer.Prepare(new SeenLease(lease, version, held), terms, ArrivedAt);
             }
@@ -234,7 +234,7 @@ internal sealed class Renewer(
         {
             if (nodes[0] is null)
             {
-                observer.Forget(lease.Path);
+                leaseTable.Forget(lease.Path);
             }
 
             SeenLease? seen = leaseReader.Interpret(lease, nodes[0]);

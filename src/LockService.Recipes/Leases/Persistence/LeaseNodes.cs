@@ -19,7 +19,7 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </remarks>
 internal sealed class LeaseNodes(
     LocalWaiters localWaiters,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     ConflictFindings findings,
     LeaseMetrics metrics,
     AuditEvents audit,
@@ -120,7 +120,7 @@ internal sealed class LeaseNodes(
         {
             string lease = $"{path}/{end.Node}";
             findings.SetBindings(lease, null);
-            TimeSpan? held = observer.Forget(lease);
+            TimeSpan? held = leaseTable.Forget(lease);
             if (!holder.IsDelay)
             {
                 metrics.Ended(path, end, held);
@@ -136,10 +136,10 @@ internal sealed class LeaseNodes(
             }
             else if (holder.Record is { } record)
             {
-                observer.Track($"{path}/{holder.Node}", 0, new HeldLease(record, written.Zxid), isCached: false);
+                leaseTable.Track($"{path}/{holder.Node}", 0, new HeldLease(record, written.Zxid), isCached: false);
                 if (after.Waiters.Length > 0)
                 {
-                    observer.Prioritize($"{path}/{holder.Node}");
+                    leaseTable.Prioritize($"{path}/{holder.Node}");
                 }
             }
         }
@@ -147,8 +147,8 @@ internal sealed class LeaseNodes(
         if (diff.NewPlaceholder is { } placeholder && Placeholder.IsTimed(placeholder))
         {
             var held = new HeldLease(Placeholder.RecordOf(placeholder, lifetime.Id), written.Zxid);
-            observer.Track($"{path}/{placeholder}", 0, held, isCached: false);
-            observer.Prioritize($"{path}/{placeholder}");
+            leaseTable.Track($"{path}/{placeholder}", 0, held, isCached: false);
+            leaseTable.Prioritize($"{path}/{placeholder}");
         }
 
         foreach (Waiter waiter in WaitersToNotify(diff))

@@ -23,7 +23,7 @@ internal sealed class LeasePolicy(
     LeaseNodes nodes,
     LeaseConflictResolver conflicts,
     LocalWaiters localWaiters,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     ConflictFindings findings,
     SharedClock sharedClock,
     CoordinationOptions options,
@@ -117,7 +117,7 @@ internal sealed class LeasePolicy(
     public LeaseDocument? ApplyZxid(LeaseDocument? content, long zxid) => content?.AsCommitted(zxid);
 
     public bool IsAboutToChange(string path, LeaseDocument? content) =>
-        content is not null && (IsWatched(content) || content.Holders.Any(holder => observer.IsObserved($"{path}/{holder.Node}")));
+        content is not null && (IsWatched(content) || content.Holders.Any(holder => leaseTable.IsObserved($"{path}/{holder.Node}")));
 
     public bool IsWatched(LeaseDocument? content) =>
         content is not null && content.Waiters.Any(waiter => localWaiters.Find(waiter.Node) is not null);

@@ -26,7 +26,7 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </para>
 /// </remarks>
 internal sealed partial class LeaseRepair(
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     LeaseMetrics metrics,
     StoreReader store,
     PageReader pages,
@@ -135,8 +135,8 @@ internal sealed partial class LeaseRepair(
         metrics.Repaired(path, children.Length);
         foreach (MissingChild child in children)
         {
-            observer.Forget($"{path}/{child.Node}");
-            observer.Track($"{path}/{child.NewNode}", 0, new HeldLease(child.Record, written.Zxid), isCached: false);
+            leaseTable.Forget($"{path}/{child.Node}");
+            leaseTable.Track($"{path}/{child.NewNode}", 0, new HeldLease(child.Record, written.Zxid), isCached: false);
         }
     }
 

@@ -18,7 +18,7 @@ namespace LockService.Recipes.Leases.Reading;
 internal sealed class LeaseFeed<TEvent>(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     CoordinationOptions options,
     TimeProvider clock,
     LeaseResource resource,
@@ -118,10 +118,10 @@ internal sealed class LeaseFeed<TEvent>(
         // is refreshed; this method runs at least every 5 s, which is often enough.
         if (_nextPrioritization.HasPassed(clock))
         {
-            _nextPrioritization = Deadline.After(LeaseObserver.PriorityRefreshInterval, clock);
+            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
             foreach (string lease in _known.Keys)
             {
-                observer.Prioritize(resource.Child(lease));
+                leaseTable.Prioritize(resource.Child(lease));
             }
         }
 
@@ -186,8 +186,8 @@ internal sealed class LeaseFeed<TEvent>(
     {
         if (record.TtlMs > 0)
         {
-            observer.Track(resource.Child(name), node, record);
-            observer.Prioritize(resource.Child(name));
+            leaseTable.Track(resource.Child(name), node, record);
+            leaseTable.Prioritize(resource.Child(name));
         }
 
         return new KnownLease(name, record)
@@ -222,7 +222,7 @@ internal sealed class LeaseFeed<TEvent>(
             .Values.Where(known => !known.IsWarned)
             .Select(known => (known, Remaining(known) - (known.Record.Lease * options.ExpiringSoonPercent / 100)));
 
-    private TimeSpan Remaining(KnownLease known) => observer.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
+    private TimeSpan Remaining(KnownLease known) => leaseTable.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
 
     private sealed class KnownLease(string node, LeaseRecord record)
     {
@@ -249,7 +249,7 @@ internal sealed class LeaseFeeds<TEvent>(
     FeedRegistry<TEvent> feeds,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     CoordinationOptions options,
     TimeProvider clock
 )
@@ -294,5 +294,5 @@ internal sealed class LeaseFeeds<TEvent>(
         );
 
     private LeaseFeed<TEvent> NewFeed(LeaseResource resource, Func<LeaseEvent, TEvent?> translate) =>
-        new(leaseStore, leaseReader, observer, options, clock, resource, translate);
+        new(leaseStore, leaseReader, leaseTable, options, clock, resource, translate);
 }

@@ -10,13 +10,13 @@ namespace LockService.Recipes.Leases.Reading;
 
 /// <summary>Reads leases and the states of resources. Thread-safe.</summary>
 /// <remarks>
-/// Every lease that it reads is handed to the <see cref="LeaseObserver"/>. So a lease whose granting instance has died still expires once
+/// Every lease that it reads is handed to the <see cref="LeaseTable"/>. So a lease whose granting instance has died still expires once
 /// any client asks about it.
 /// </remarks>
 internal sealed class LeaseReader(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     OverdueLeases overdue,
     ExternalHolderReader addExternalHolders,
     CommitPipelines pipelines,
@@ -123,7 +123,7 @@ internal sealed class LeaseReader(
             return null;
         }
 
-        observer.Track(lease.Path, node, record);
+        leaseTable.Track(lease.Path, node, record);
         return new SeenLease(lease, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid));
     }
 
@@ -174,7 +174,7 @@ internal sealed class LeaseReader(
         };
 
     private TimeSpan Remaining(LeaseResource resource, string node, LeaseRecord? record) =>
-        record is null ? TimeSpan.Zero : observer.Remaining(resource.Child(node)) ?? record.Lease;
+        record is null ? TimeSpan.Zero : leaseTable.Remaining(resource.Child(node)) ?? record.Lease;
 
     /// <param name="Holder">The holder's entry in the document.</param>
     /// <param name="Lease">Null if the lease has ended since the document was read.</param>

@@ -11,7 +11,7 @@ namespace LockService.Recipes.Leases.Reading;
 
 /// <summary>Reads lease znodes by their paths, tracks their expiry, and has the missing ones repaired. Thread-safe.</summary>
 internal sealed class LeaseZnodeReader(
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     LeaseRepair repair,
     StoreReader store,
     BatchedReads reads,
@@ -29,7 +29,7 @@ internal sealed class LeaseZnodeReader(
     internal async Task<LeaseRecord?[]> ReadAsync(string[] paths, CancellationToken cancellationToken)
     {
         NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);
-        return [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !observer.IsObserved(path)))];
+        return [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !leaseTable.IsObserved(path)))];
     }
 
     /// <summary>Starts to track the expiry of those leases that are not yet tracked.</summary>
@@ -41,7 +41,7 @@ internal sealed class LeaseZnodeReader(
     /// <param name="cancellationToken">Cancels the reads.</param>
     internal async Task ObserveAsync(IEnumerable<string> leases, bool repairsMissing, CancellationToken cancellationToken)
     {
-        foreach (string[] paths in leases.Where(path => !observer.IsObserved(path)).Chunk(ReadAtOnce))
+        foreach (string[] paths in leases.Where(path => !leaseTable.IsObserved(path)).Chunk(ReadAtOnce))
         {
             NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);
             for (int i = 0; i < paths.Length; i++)
@@ -66,7 +66,7 @@ internal sealed class LeaseZnodeReader(
         LeaseRecord? record = LeaseRecord.Parse(node.Data);
         if (record is not null)
         {
-            observer.Track(path, node, record);
+            leaseTable.Track(path, node, record);
         }
 
         return record;

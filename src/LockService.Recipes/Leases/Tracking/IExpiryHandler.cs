@@ -2,9 +2,11 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
 
-/// <summary>Parses and expires one type of lease for the <see cref="LeaseObserver"/>: holders' leases, or message deliveries.</summary>
+/// <summary>Parses and expires one type of lease for the <see cref="LeaseObserver"/>.</summary>
 internal interface IExpiryHandler
 {
+    LeaseType Type { get; }
+
     /// <summary>Returns the TTL stored in the znode, or null if the znode no longer represents a lease.</summary>
     TimeSpan? ReadTtl(NodeData node);
 
@@ -13,4 +15,14 @@ internal interface IExpiryHandler
     /// already ended.
     /// </summary>
     Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken);
+}
+
+/// <summary>What a tracked znode leases. Each type has one <see cref="IExpiryHandler"/>, and its own schedule and backlog.</summary>
+internal enum LeaseType
+{
+    /// <summary>A resource of any <see cref="Model.LeaseKind"/>. This includes lock delays and placeholders.</summary>
+    Resource,
+
+    /// <summary>A message that was delivered to a consumer.</summary>
+    Message,
 }

@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
@@ -16,7 +14,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Code that grants, renews or reads a lease reports it with <see cref="Observe"/>.</item>
+/// <item>Code that grants, renews or reads a lease reports it with <see cref="LeaseTable.Observe"/>.</item>
 /// <item>One TTL later the znode is read again, in a batch. A new version is a renewal through another instance and restarts the
 /// TTL.</item>
 /// <item>Otherwise the lease joins a backlog, from which a bounded number of leases at a time is ended. A renewal that commits first
@@ -24,18 +22,14 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </list>
 /// <para>
 /// When a large client dies, its leases expire together and the backlog takes seconds to drain. Leases that a client is waiting for
-/// (<see cref="Prioritize"/>) have their own batches in step 2 and their own workers in step 3, so the backlog does not delay them.
+/// (<see cref="LeaseTable.Prioritize"/>) have their own batches in step 2 and their own workers in step 3, so the backlog does not delay
+/// them.
 /// </para>
 /// <para>
-/// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A
-/// ZooKeeper outage suspends the countdowns, because holders could not renew (<see cref="CountdownEnd"/>).
-/// </para>
-/// <para>
-/// Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table of tracked
-/// leases. One lock guards that table and all of its rows.
+/// Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table.
 /// </para>
 /// </remarks>
-internal sealed partial class LeaseObserver : IAsyncDisposable
+internal sealed class LeaseObserver : IAsyncDisposable
 {
     /// <summary>
     /// The maximum number of znodes per read. The table keeps several schedules, which are sets of leases ordered by due time. Each
@@ -54,58 +48,45 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
 
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(250);
 
+    private readonly LeaseTable _table;
+    private readonly Dictionary<LeaseType, IExpiryHandler> _handlers;
     private readonly SessionManager _sessions;
     private readonly StoreReader _store;
-    private readonly SharedClock _sharedClock;
-    private readonly InstanceCount _instances;
-    private readonly TimeProvider _clock;
     private readonly ExpiryReminders _reminders;
-    private readonly Lazy<IExpiryHandler> _holderExpiry;
     private readonly ILogger _logger;
     private readonly Alarm _alarm;
     private readonly FairWorkQueue<TrackedLease> _prioritized;
-    private readonly ConcurrentDictionary<IExpiryHandler, FairWorkQueue<TrackedLease>> _backlogs = new();
+    private readonly Dictionary<LeaseType, FairWorkQueue<TrackedLease>> _backlogs;
 
     public LeaseObserver(
+        LeaseTable table,
+        IEnumerable<IExpiryHandler> handlers,
         SessionManager sessions,
         StoreReader store,
-        SharedClock sharedClock,
-        InstanceCount instances,
         ExpiryReminders reminders,
-        Lazy<IExpiryHandler> holderExpiry,
         TimeProvider clock,
         ILogger<LeaseObserver> logger
     )
     {
+        _table = table;
+        _handlers = handlers.ToDictionary(handler => handler.Type);
         _sessions = sessions;
         _store = store;
-        _sharedClock = sharedClock;
-        _instances = instances;
-        _clock = clock;
         _reminders = reminders;
-        _holderExpiry = holderExpiry;
         _logger = logger;
         _prioritized = new FairWorkQueue<TrackedLease>(MaxConcurrentExpiries, ExpireAsync);
+        _backlogs = _handlers.Keys.ToDictionary(
+            type => type,
+            _ => new FairWorkQueue<TrackedLease>(MaxConcurrentExpiries, ExpireFromBacklogAsync)
+        );
         _alarm = new Alarm(clock, s_tick, OnTick, LogFailure);
     }
 
-    /// <summary>Tracks a lease, lock delay or placeholder that this instance has read. Ignores a znode without a TTL.</summary>
-    internal void Track(string path, NodeData node, LeaseRecord record) =>
-        Track(path, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid), node.Stat.ModifiedAt, isCached: false);
-
-    /// <summary>Tracks a znode that was just written. Ignores a znode without a TTL.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="version">Its version after the write.</param>
-    /// <param name="held">Its content, with its fencing token or the zxid of its creation.</param>
-    /// <param name="writtenAtMs">Its mtime, or 0.</param>
-    /// <param name="isCached">Whether to keep the content for the next renewal.</param>
-    internal void Track(string path, int version, HeldLease held, long writtenAtMs = 0, bool isCached = true)
+    /// <summary>Must be called before the first lease is added to the table.</summary>
+    internal void Start()
     {
-        LeaseRecord record = held.Record;
-        if (record.TtlMs > 0)
-        {
-            Observe(path, version, record.Lease, _holderExpiry.Value, isCached ? held : null, record.Age, writtenAtMs);
-        }
+        _table.Scheduled += _alarm.SetFor;
+        _table.TakenFromBacklog += ExpireAheadOfBacklog;
     }
 
     /// <summary>Updates a tracked lease from a read of its znode, which is null if the znode no longer exists.</summary>
@@ -113,11 +94,11 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
     {
         if (node is not null && TtlOf(lease, node) is { } ttl)
         {
-            Observe(lease.Path, node.Stat.Version, ttl, lease.Handler, writtenAtMs: node.Stat.ModifiedAt);
+            _table.Observe(lease.Path, node.Stat.Version, ttl, lease.Type, writtenAtMs: node.Stat.ModifiedAt);
         }
         else
         {
-            Forget(lease.Path);
+            _table.Forget(lease.Path);
         }
     }
 
@@ -126,21 +107,21 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
     /// <summary>Ends an expired lease at once, instead of leaving it to wait in the backlog of expired leases.</summary>
     private void ExpireAheadOfBacklog(TrackedLease lease) => _prioritized.Enqueue(LeaseResource.PathOf(lease.Path), lease);
 
-    private static TimeSpan? TtlOf(TrackedLease lease, NodeData node) =>
-        node.Stat.Version == lease.Version ? lease.Ttl : lease.Handler.ReadTtl(node);
+    private TimeSpan? TtlOf(TrackedLease lease, NodeData node) =>
+        node.Stat.Version == lease.Version ? lease.Ttl : _handlers[lease.Type].ReadTtl(node);
 
     /// <returns>The time of the next tick; null if no lease is scheduled.</returns>
     private long? OnTick(long now)
     {
         if (_sessions.IsReady)
         {
-            foreach (List<TrackedLease> batch in TakeDue(now, MaxBatchSize))
+            foreach (List<TrackedLease> batch in _table.TakeDue(now, MaxBatchSize))
             {
                 _ = ReadAsync(batch);
             }
         }
 
-        return NextDue;
+        return _table.NextDue;
     }
 
     /// <summary>
@@ -179,32 +160,29 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
     {
         if (node is null || TtlOf(lease, node) is not { } ttl)
         {
-            Forget(lease.Path);
+            _table.Forget(lease.Path);
             return;
         }
 
-        switch (RecordRead(lease, node, ttl))
+        switch (_table.RecordRead(lease, node, ttl))
         {
             case ReadVerdict.ExpireFirst:
                 ExpireAheadOfBacklog(lease);
                 break;
             case ReadVerdict.ExpireInTurn:
-                BacklogOf(lease.Handler).Enqueue(LeaseResource.PathOf(lease.Path), lease);
+                _backlogs[lease.Type].Enqueue(LeaseResource.PathOf(lease.Path), lease);
                 break;
             case ReadVerdict.Remind:
                 _ = _reminders.SendAsync(lease.Path);
-                Reschedule(lease, TimeSpan.Zero);
+                _table.Reschedule(lease, TimeSpan.Zero);
                 break;
             default:
-                Reschedule(lease, TimeSpan.Zero);
+                _table.Reschedule(lease, TimeSpan.Zero);
                 break;
         }
     }
 
-    private FairWorkQueue<TrackedLease> BacklogOf(IExpiryHandler handler) =>
-        _backlogs.GetOrAdd(handler, static (_, self) => new(MaxConcurrentExpiries, self.ExpireFromBacklogAsync), this);
-
-    private Task ExpireFromBacklogAsync(TrackedLease lease) => TryClaimFromBacklog(lease) ? ExpireAsync(lease) : Task.CompletedTask;
+    private Task ExpireFromBacklogAsync(TrackedLease lease) => _table.TryClaimFromBacklog(lease) ? ExpireAsync(lease) : Task.CompletedTask;
 
     /// <summary>Ends a lease whose znode was unchanged for a whole TTL, unless it is renewed first (step 3 in the class remarks).</summary>
     private async Task ExpireAsync(TrackedLease lease)
@@ -213,14 +191,14 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
         {
             // Do not expire a lease during an outage, because its holder may be unable to renew. The end of the outage extends the
             // lease's countdown.
-            if (_sessions.IsReady && !_alarm.Stopping.IsCancellationRequested && ConfirmExpired(lease) is { } node)
+            if (_sessions.IsReady && !_alarm.Stopping.IsCancellationRequested && _table.ConfirmExpired(lease) is { } node)
             {
-                await lease.Handler.ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
+                await _handlers[lease.Type].ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
             }
 
             // If the write ended the lease, the table has already forgotten it and this call does nothing. Otherwise the next read shows
             // whether the lease was renewed or was ended by another instance.
-            Reschedule(lease, TimeSpan.Zero);
+            _table.Reschedule(lease, TimeSpan.Zero);
         }
         catch (Exception e)
         {
@@ -234,7 +212,7 @@ internal sealed partial class LeaseObserver : IAsyncDisposable
         if (!_alarm.Stopping.IsCancellationRequested)
         {
             LogFailure(reason);
-            leases.ForEach(lease => Reschedule(lease, s_retryDelay));
+            leases.ForEach(lease => _table.Reschedule(lease, s_retryDelay));
         }
     }
 

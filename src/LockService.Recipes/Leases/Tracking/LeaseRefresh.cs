@@ -26,6 +26,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
     /// </summary>
     private const int ReadAtOnce = 500;
 
+    private readonly LeaseTable _table;
     private readonly LeaseObserver _observer;
     private readonly StoreReader _store;
     private readonly PeerCommitMonitor _peers;
@@ -39,6 +40,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
     private long _refreshedUntil;
 
     public LeaseRefresh(
+        LeaseTable table,
         LeaseObserver observer,
         StoreReader store,
         PeerCommitMonitor peers,
@@ -46,6 +48,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
         ILogger<LeaseRefresh> logger
     )
     {
+        _table = table;
         _observer = observer;
         _store = store;
         _peers = peers;
@@ -79,7 +82,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
             return;
         }
 
-        foreach (TrackedLease[] leases in _observer.LastSeenBefore(until).Chunk(ReadAtOnce))
+        foreach (TrackedLease[] leases in _table.LastSeenBefore(until).Chunk(ReadAtOnce))
         {
             var batch = new ReadBatch();
             Array.ForEach(leases, lease => batch.GetData(lease.Path));

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// Expires overdue leases on behalf of a request that does not wait, such as a read or a try-acquire. Without this, the response would
 /// report a dead holder for as long as its lease waits in the backlog of the <see cref="LeaseObserver"/>.
 /// </summary>
-internal sealed class OverdueLeases(LeaseObserver observer, StoreReader store, TimeProvider clock)
+internal sealed class OverdueLeases(LeaseTable leaseTable, StoreReader store, TimeProvider clock)
 {
     /// <summary>
     /// The maximum number of overdue leases whose end one request waits for. Further overdue leases are only prioritized.
@@ -24,12 +24,12 @@ internal sealed class OverdueLeases(LeaseObserver observer, StoreReader store, T
         List<Task<bool>>? waits = null;
         foreach (string path in leasePaths)
         {
-            if (observer.FindOverdue(path) is not { } version)
+            if (leaseTable.FindOverdue(path) is not { } version)
             {
                 continue;
             }
 
-            observer.Prioritize(path);
+            leaseTable.Prioritize(path);
             waits ??= [];
             if (waits.Count < MaxAwaited)
             {

@@ -35,7 +35,7 @@ internal sealed class Acquisition(
     RemoteGrantWatcher grantWatcher,
     Rejection rejection,
     Renewer renewer,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     CommitPipelines pipelines,
     InstanceLiveness instanceLiveness,
     BackgroundCleanups cleanups,
@@ -424,7 +424,7 @@ internal sealed class Acquisition(
     /// Starts tracking the expiry of the granted lease. The countdown starts now, which is certainly after the grant.
     /// <see cref="GrantedLease.SentAt"/> is before the grant, so counting from there could expire the lease early.
     /// </summary>
-    private void TrackExpiry(GrantedLease lease) => observer.Track(request.Lease.Path, 0, lease.Held);
+    private void TrackExpiry(GrantedLease lease) => leaseTable.Track(request.Lease.Path, 0, lease.Held);
 
     private void OnLivenessChanged() => _waiter.Notify(WaiterNotification.LivenessChanged);
 

@@ -11,7 +11,7 @@ internal sealed class BlockerTracker(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
     LocalWaiters localWaiters,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     WaiterRecovery recovery
 )
 {
@@ -36,7 +36,7 @@ internal sealed class BlockerTracker(
             await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
             foreach (string lease in leases)
             {
-                observer.Prioritize(lease);
+                leaseTable.Prioritize(lease);
             }
         }
         catch (CoordinationException)

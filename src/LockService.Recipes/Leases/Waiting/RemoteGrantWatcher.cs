@@ -29,7 +29,7 @@ internal sealed class RemoteGrantWatcher(
     BatchedReads reads,
     CommitPipelines pipelines,
     LocalWaiters localWaiters,
-    LeaseObserver observer,
+    LeaseTable leaseTable,
     SessionManager sessions,
     InstanceLiveness liveness,
     CoordinationOptions options,
@@ -135,7 +135,7 @@ internal sealed class RemoteGrantWatcher(
             }
             else if (report.Type == WatchEventType.NodeCreated && ExpiryReminders.Parse(options.Root, report.Path) is { } lease)
             {
-                observer.Prioritize(lease);
+                leaseTable.Prioritize(lease);
             }
         }
     }

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Queues.Cleanup;
 internal sealed class DeliverySweep(
     DeliveryWriter deliveries,
     DelayTimers delays,
-    LeaseObserver leases,
+    LeaseTable leases,
     [FromKeyedServices(DeliverySweep.TimesZnode)] LeaseTimes times,
     QueueStore store,
     SharedClock sharedClock

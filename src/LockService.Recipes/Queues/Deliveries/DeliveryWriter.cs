@@ -25,6 +25,8 @@ internal sealed class DeliveryWriter(
     SharedClock sharedClock
 ) : IExpiryHandler
 {
+    LeaseType IExpiryHandler.Type => LeaseType.Message;
+
     public TimeSpan? ReadTtl(NodeData node) =>
         DeliveryRecord.Parse(node.Data) is { State: DeliveryState.Leased } record ? TimeSpan.FromMilliseconds(record.LeaseMs) : null;
 
@@ -50,7 +52,7 @@ internal sealed class DeliveryWriter(
     }
 
     /// <summary>Starts tracking the expiry of a lease that was granted or read.</summary>
-    internal void Observe(string path, int version, DeliveryRecord record) => leases.Observe(path, version, record, this);
+    internal void Observe(string path, int version, DeliveryRecord record) => leases.Observe(path, version, record);
 
     /// <inheritdoc cref="TransitionWriter.TryCommitAsync"/>
     internal async Task<bool> TryCommitAsync(

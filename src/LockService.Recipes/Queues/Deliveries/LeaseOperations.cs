@@ -19,7 +19,7 @@ internal sealed class LeaseOperations(
     DeliveryWriter deliveries,
     QueueWriter writer,
     QueueStore store,
-    LeaseObserver leases,
+    LeaseTable leases,
     SharedClock sharedClock
 )
 {

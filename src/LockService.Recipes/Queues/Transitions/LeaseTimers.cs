@@ -3,17 +3,17 @@ using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues.Transitions;
 
-/// <summary>Starts and stops the countdowns of message leases in the <see cref="LeaseObserver"/>. Thread-safe.</summary>
-internal sealed class LeaseTimers(LeaseObserver leases)
+/// <summary>Starts and stops the countdowns of message leases in the <see cref="LeaseTable"/>. Thread-safe.</summary>
+internal sealed class LeaseTimers(LeaseTable leases)
 {
     /// <summary>Makes the version check and the removal in <see cref="Forget"/> atomic with respect to <see cref="Observe"/>.</summary>
     private readonly Lock _gate = new();
 
-    internal void Observe(string path, int version, DeliveryRecord record, IExpiryHandler handler)
+    internal void Observe(string path, int version, DeliveryRecord record)
     {
         lock (_gate)
         {
-            leases.Observe(path, version, TimeSpan.FromMilliseconds(record.LeaseMs), handler, record);
+            leases.Observe(path, version, TimeSpan.FromMilliseconds(record.LeaseMs), LeaseType.Message, record);
         }
     }
 

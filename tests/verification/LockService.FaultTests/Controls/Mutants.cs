@@ -66,7 +66,7 @@ internal static class Mutants
             Edits =
             [
                 new(
-                    Recipes + "Leases/Tracking/LeaseObserver.Table.cs",
+                    Recipes + "Leases/Tracking/LeaseTable.cs",
                     "> lease.Version) { RestartCountdown(lease, node.Stat.Version, ttl, content: null, node.Stat.ModifiedAt);",
                     "> lease.Version) { (lease.Version, lease.Ttl, lease.Content, lease.Left) = (node.Stat.Version, ttl, null, null);"
                 ),

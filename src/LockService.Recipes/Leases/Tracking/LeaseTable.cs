@@ -1,12 +1,23 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
+using LockService.Store.Instances;
+using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
 
-// The table of tracked leases. For each lease, it has the latest znode version that this instance has seen, when it first saw that version,
-// and when to read the znode again. This part of the class does no I/O.
-internal sealed partial class LeaseObserver
+/// <summary>
+/// The leases whose expiry this instance tracks. For each lease, the table has the latest znode version that this instance has seen, when
+/// it first saw that version, and when to read the znode again. It does no I/O; <see cref="LeaseObserver"/> reads and ends the due leases.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A
+/// ZooKeeper outage suspends the countdowns, because holders could not renew (<see cref="CountdownEnd"/>).
+/// </para>
+/// <para>Threading: one lock guards the table and all of its rows. The events are raised outside that lock.</para>
+/// </remarks>
+internal sealed class LeaseTable(SessionManager sessions, SharedClock sharedClock, InstanceCount instances, TimeProvider clock)
 {
     /// <summary>
     /// How often to call <see cref="Prioritize"/> again while a client keeps waiting, so that the priority does not lapse.
@@ -52,8 +63,14 @@ internal sealed partial class LeaseObserver
     // expiry in one schedule does not delay the others. Schedules are sorted sets rather than heaps, so that a released lease can be
     // removed at once.
     private readonly SortedSet<TrackedLease> _prioritySchedule = new(s_byDueTime);
-    private readonly Dictionary<IExpiryHandler, SortedSet<TrackedLease>> _schedules = [];
+    private readonly Dictionary<LeaseType, SortedSet<TrackedLease>> _schedules = [];
     private long _nextNumber;
+
+    /// <summary>Raised with the timestamp at which a lease is due, whenever <see cref="NextDue"/> may have become earlier.</summary>
+    internal event Action<long>? Scheduled;
+
+    /// <summary>Raised when <see cref="Prioritize"/> takes an expired lease out of its backlog. The subscriber must end it.</summary>
+    internal event Action<TrackedLease>? TakenFromBacklog;
 
     /// <summary>The number of tracked leases.</summary>
     internal int Count
@@ -68,7 +85,7 @@ internal sealed partial class LeaseObserver
     }
 
     /// <summary>The earliest due time; null if no lease is scheduled.</summary>
-    private long? NextDue
+    internal long? NextDue
     {
         get
         {
@@ -79,11 +96,30 @@ internal sealed partial class LeaseObserver
         }
     }
 
+    /// <summary>Tracks a lease, lock delay or placeholder that this instance has read. Ignores a znode without a TTL.</summary>
+    internal void Track(string path, NodeData node, LeaseRecord record) =>
+        Track(path, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid), node.Stat.ModifiedAt, isCached: false);
+
+    /// <summary>Tracks a znode that was just written. Ignores a znode without a TTL.</summary>
+    /// <param name="path">The znode.</param>
+    /// <param name="version">Its version after the write.</param>
+    /// <param name="held">Its content, with its fencing token or the zxid of its creation.</param>
+    /// <param name="writtenAtMs">Its mtime, or 0.</param>
+    /// <param name="isCached">Whether to keep the content for the next renewal.</param>
+    internal void Track(string path, int version, HeldLease held, long writtenAtMs = 0, bool isCached = true)
+    {
+        LeaseRecord record = held.Record;
+        if (record.TtlMs > 0)
+        {
+            Observe(path, version, record.Lease, LeaseType.Resource, isCached ? held : null, record.Age, writtenAtMs);
+        }
+    }
+
     /// <summary>Starts to track a lease, or records its renewal.</summary>
     /// <param name="path">The lease's znode.</param>
     /// <param name="version">The version that was just read or written.</param>
     /// <param name="ttl">The TTL stored in that version.</param>
-    /// <param name="handler">Parses and expires the lease.</param>
+    /// <param name="type">Selects the <see cref="IExpiryHandler"/>.</param>
     /// <param name="content">The parsed data of that version, for <see cref="Known"/>.</param>
     /// <param name="age">A lower bound of the time since the grant.</param>
     /// <param name="writtenAtMs">The znode's mtime if the version was read; 0 if this instance has just written it.</param>
@@ -91,13 +127,13 @@ internal sealed partial class LeaseObserver
         string path,
         int version,
         TimeSpan ttl,
-        IExpiryHandler handler,
+        LeaseType type,
         object? content = null,
         TimeSpan age = default,
         long writtenAtMs = 0
     )
     {
-        long now = _clock.GetTimestamp();
+        long now = clock.GetTimestamp();
         long due;
         lock (_gate)
         {
@@ -107,7 +143,7 @@ internal sealed partial class LeaseObserver
                 {
                     Path = path,
                     IsDelay = Holder.IsDelayNode(path.AsSpan(path.LastIndexOf('/') + 1)),
-                    Handler = handler,
+                    Type = type,
                     Number = _nextNumber++,
                     GrantedAt = now,
                 };
@@ -133,7 +169,7 @@ internal sealed partial class LeaseObserver
             due = lease.Phase == TrackingPhase.Scheduled ? lease.Due : long.MaxValue;
         }
 
-        _alarm.SetFor(due);
+        Scheduled?.Invoke(due);
     }
 
     /// <summary>
@@ -153,7 +189,7 @@ internal sealed partial class LeaseObserver
                 return;
             }
 
-            lease.PriorityUntil = _clock.GetTimestamp() + Ticks(s_priorityWindow);
+            lease.PriorityUntil = clock.GetTimestamp() + Ticks(s_priorityWindow);
             phase = lease.Phase;
             if (phase == TrackingPhase.Scheduled)
             {
@@ -169,11 +205,11 @@ internal sealed partial class LeaseObserver
 
         if (phase == TrackingPhase.Scheduled)
         {
-            _alarm.SetFor(due);
+            Scheduled?.Invoke(due);
         }
         else if (phase == TrackingPhase.Backlogged)
         {
-            ExpireAheadOfBacklog(lease);
+            TakenFromBacklog?.Invoke(lease);
         }
     }
 
@@ -192,8 +228,8 @@ internal sealed partial class LeaseObserver
             }
 
             bool isOverdueElsewhere = lease.RemindedAt is { } remindedAt
-                ? _clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
-                : NextReminder(lease) <= _clock.GetTimestamp();
+                ? clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
+                : NextReminder(lease) <= clock.GetTimestamp();
             return isOverdueElsewhere || LeftOf(lease) <= TimeSpan.Zero ? lease.Version : null;
         }
     }
@@ -235,7 +271,7 @@ internal sealed partial class LeaseObserver
     {
         lock (_gate)
         {
-            return _byPath.TryGetValue(path, out TrackedLease? lease) ? _clock.GetElapsedTime(lease.GrantedAt) : null;
+            return _byPath.TryGetValue(path, out TrackedLease? lease) ? clock.GetElapsedTime(lease.GrantedAt) : null;
         }
     }
 
@@ -252,17 +288,17 @@ internal sealed partial class LeaseObserver
 
             Unschedule(lease);
             lease.Phase = TrackingPhase.Forgotten;
-            return _clock.GetElapsedTime(lease.GrantedAt);
+            return clock.GetElapsedTime(lease.GrantedAt);
         }
     }
 
     /// <summary>
     /// Returns the remaining times of lock delays, and of leases whose holders seem to have stopped renewing, longest unrenewed first.
     /// </summary>
-    /// <param name="handler">Selects the type of lease.</param>
+    /// <param name="type">The type of the leases.</param>
     /// <param name="elapsedFraction">The fraction of its TTL that a lease must have gone without renewal.</param>
     /// <param name="maxCount">The maximum number of results.</param>
-    internal SavedLeaseTime[] Unrenewed(IExpiryHandler handler, double elapsedFraction, int maxCount)
+    internal SavedLeaseTime[] Unrenewed(LeaseType type, double elapsedFraction, int maxCount)
     {
         PriorityQueue<SavedLeaseTime, long> longest = new();
         foreach (TrackedLease[] leases in Snapshot().Chunk(MaxVisited))
@@ -271,7 +307,7 @@ internal sealed partial class LeaseObserver
             {
                 // Read the version and the remaining time under the lock. Otherwise a concurrent renewal could pair its new version with
                 // the short time that remained before it, and an instance that adopts that entry would expire the lease early.
-                foreach (TrackedLease lease in leases.Where(lease => lease.Handler == handler && lease.Phase != TrackingPhase.Forgotten))
+                foreach (TrackedLease lease in leases.Where(lease => lease.Type == type && lease.Phase != TrackingPhase.Forgotten))
                 {
                     TimeSpan left = LeftOf(lease);
                     bool isUnrenewed = lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - elapsedFraction);
@@ -315,7 +351,7 @@ internal sealed partial class LeaseObserver
             }
         }
 
-        _alarm.SetFor(due);
+        Scheduled?.Invoke(due);
     }
 
     /// <summary>Returns the leases whose znodes this instance has not read or written since the given timestamp.</summary>
@@ -347,7 +383,7 @@ internal sealed partial class LeaseObserver
 
     /// <summary>Removes due leases from the schedules. The caller must eventually forget or reschedule each of them.</summary>
     /// <returns>One batch for each schedule that had due leases, the prioritized leases first.</returns>
-    private List<List<TrackedLease>> TakeDue(long now, int maxBatchSize)
+    internal List<List<TrackedLease>> TakeDue(long now, int maxBatchSize)
     {
         List<List<TrackedLease>> batches = [];
         lock (_gate)
@@ -367,11 +403,11 @@ internal sealed partial class LeaseObserver
     }
 
     /// <summary>Records the read of a due lease, and moves the lease to its next phase if it has expired.</summary>
-    private ReadVerdict RecordRead(TrackedLease lease, NodeData node, TimeSpan ttl)
+    internal ReadVerdict RecordRead(TrackedLease lease, NodeData node, TimeSpan ttl)
     {
         lock (_gate)
         {
-            long now = _clock.GetTimestamp();
+            long now = clock.GetTimestamp();
             lease.SeenAt = now;
             if (node.Stat.Version > lease.Version)
             {
@@ -407,7 +443,7 @@ internal sealed partial class LeaseObserver
     /// Marks a lease that has reached the front of the backlog as being expired. Returns false if the lease has ended in the meantime, or
     /// if <see cref="Prioritize"/> has already started its expiry.
     /// </summary>
-    private bool TryClaimFromBacklog(TrackedLease lease)
+    internal bool TryClaimFromBacklog(TrackedLease lease)
     {
         lock (_gate)
         {
@@ -425,7 +461,7 @@ internal sealed partial class LeaseObserver
     /// Checks again, just before the write, that the lease is still expired. Returns the znode as it was read, or null if a renewal or an
     /// outage has extended the countdown since that read.
     /// </summary>
-    private NodeData? ConfirmExpired(TrackedLease lease)
+    internal NodeData? ConfirmExpired(TrackedLease lease)
     {
         lock (_gate)
         {
@@ -436,9 +472,9 @@ internal sealed partial class LeaseObserver
     }
 
     /// <summary>Returns a lease from <see cref="TakeDue(long, int)"/> to its schedule, to be read no sooner than after the delay.</summary>
-    private void Reschedule(TrackedLease lease, TimeSpan delay)
+    internal void Reschedule(TrackedLease lease, TimeSpan delay)
     {
-        long due = _clock.GetTimestamp() + Ticks(delay);
+        long due = clock.GetTimestamp() + Ticks(delay);
         lock (_gate)
         {
             if (lease.Phase == TrackingPhase.Forgotten)
@@ -456,7 +492,7 @@ internal sealed partial class LeaseObserver
             Schedule(lease, due);
         }
 
-        _alarm.SetFor(due);
+        Scheduled?.Invoke(due);
     }
 
     private List<TrackedLease> TakeDue(SortedSet<TrackedLease> schedule, long now, int maxBatchSize)
@@ -496,7 +532,7 @@ internal sealed partial class LeaseObserver
 
     private void RestartCountdown(TrackedLease lease, int version, TimeSpan ttl, object? content, long writtenAtMs)
     {
-        long now = _clock.GetTimestamp();
+        long now = clock.GetTimestamp();
         lease.Version = version;
         lease.Ttl = ttl;
         lease.Content = _byPath.Count <= MaxFullyCached || ttl <= s_maxCachedTtl ? content : null;
@@ -505,7 +541,7 @@ internal sealed partial class LeaseObserver
         lease.RemindAt = null;
         if (writtenAtMs != 0)
         {
-            var sinceWrite = TimeSpan.FromMilliseconds(Math.Clamp(_sharedClock.WallMs - writtenAtMs, 0, 2 * (long)ttl.TotalMilliseconds));
+            var sinceWrite = TimeSpan.FromMilliseconds(Math.Clamp(sharedClock.WallMs - writtenAtMs, 0, 2 * (long)ttl.TotalMilliseconds));
             lease.RemindAt = now + Ticks(ttl - sinceWrite + s_reminderDelay);
         }
     }
@@ -514,7 +550,7 @@ internal sealed partial class LeaseObserver
     {
         Unschedule(lease);
         lease.Due = due;
-        lease.Schedule = due <= lease.PriorityUntil ? _prioritySchedule : ScheduleOf(lease.Handler);
+        lease.Schedule = due <= lease.PriorityUntil ? _prioritySchedule : ScheduleOf(lease.Type);
         lease.Schedule.Add(lease);
     }
 
@@ -524,12 +560,12 @@ internal sealed partial class LeaseObserver
         lease.Schedule = null;
     }
 
-    private SortedSet<TrackedLease> ScheduleOf(IExpiryHandler handler)
+    private SortedSet<TrackedLease> ScheduleOf(LeaseType type)
     {
-        if (!_schedules.TryGetValue(handler, out SortedSet<TrackedLease>? schedule))
+        if (!_schedules.TryGetValue(type, out SortedSet<TrackedLease>? schedule))
         {
             schedule = new SortedSet<TrackedLease>(s_byDueTime);
-            _schedules.Add(handler, schedule);
+            _schedules.Add(type, schedule);
         }
 
         return schedule;
@@ -542,15 +578,15 @@ internal sealed partial class LeaseObserver
     }
 
     private long? NextReminder(TrackedLease lease) =>
-        lease.RemindAt is not null && lease.RemindedAt is null && _instances.Others > 0 ? lease.RemindAt : null;
+        lease.RemindAt is not null && lease.RemindedAt is null && instances.Others > 0 ? lease.RemindAt : null;
 
-    private TimeSpan LeftOf(TrackedLease lease) => _clock.GetElapsedTime(_clock.GetTimestamp(), CountdownEnd(lease));
+    private TimeSpan LeftOf(TrackedLease lease) => clock.GetElapsedTime(clock.GetTimestamp(), CountdownEnd(lease));
 
     private void CountDown(TrackedLease lease, TimeSpan? left)
     {
         lease.Left = left;
-        lease.Since = _clock.GetTimestamp();
-        lease.EarlierOutages = _sessions.Outages.Total;
+        lease.Since = clock.GetTimestamp();
+        lease.EarlierOutages = sessions.Outages.Total;
     }
 
     /// <summary>When the lease expires unless it is renewed.</summary>
@@ -560,27 +596,27 @@ internal sealed partial class LeaseObserver
     private long CountdownEnd(TrackedLease lease)
     {
         long end = lease.Since + Ticks(lease.Left ?? lease.Ttl);
-        return lease.IsDelay ? end : _sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
+        return lease.IsDelay ? end : sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
     }
 
-    private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * _clock.TimestampFrequency);
+    private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
+}
 
-    /// <summary>What to do with a due lease whose znode has been read.</summary>
-    private enum ReadVerdict
-    {
-        /// <summary>Reschedule it.</summary>
-        Alive,
+/// <summary>What to do with a due lease whose znode has been read.</summary>
+internal enum ReadVerdict
+{
+    /// <summary>Reschedule it.</summary>
+    Alive,
 
-        /// <summary>
-        /// Reschedule it, and ask the other instances to expire it (<see cref="ExpiryReminders"/>): the countdown of an instance that saw
-        /// it earlier has probably run out.
-        /// </summary>
-        Remind,
+    /// <summary>
+    /// Reschedule it, and ask the other instances to expire it (<see cref="ExpiryReminders"/>): the countdown of an instance that saw
+    /// it earlier has probably run out.
+    /// </summary>
+    Remind,
 
-        /// <summary>It has expired. Add it to the backlog, where expired leases wait for the write that ends them.</summary>
-        ExpireInTurn,
+    /// <summary>It has expired. Add it to the backlog, where expired leases wait for the write that ends them.</summary>
+    ExpireInTurn,
 
-        /// <summary>It has expired, and a client is waiting for that. End it ahead of the other expired leases.</summary>
-        ExpireFirst,
-    }
+    /// <summary>It has expired, and a client is waiting for that. End it ahead of the other expired leases.</summary>
+    ExpireFirst,
 }
