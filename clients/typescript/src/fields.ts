@@ -45,7 +45,6 @@ export const LOCK: LeaseFields<"AcquireRequest"> = {
   ...HOLDER,
   mode: "string",
   lockDelayMs: "integer",
-  minHoldMs: "integer",
   maxHoldMs: "integer",
 };
 export const PERMITS: LeaseFields<"AcquirePermitsRequest"> = { ...QUEUED_LEASE, ...HOLDER, permits: "integer", limit: "integer" };
