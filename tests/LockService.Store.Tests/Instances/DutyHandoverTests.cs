@@ -96,7 +96,7 @@ public sealed class DutyHandoverTests
         {
             (Member impaired, Member healthy) = await StartAsync(site);
             AcquireOptions patient = s_lease with { Ttl = 300 * s_second, Wait = 300 * s_second };
-            LockGrant held = await TestInstances.GrantedAsync(healthy.Instance.Locks.AcquireAsync("x", patient, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Instance.Locks.AcquireAsync("x", patient, default));
             Task sentAway = Task.WhenAll(
                 impaired.Instance.Locks.AcquireAsync("x", patient, default),
                 impaired.Instance.Locks.AcquireAsync("x", patient with { Key = TestKeys.Request("key") }, default)
