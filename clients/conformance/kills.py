@@ -120,10 +120,10 @@ def ask(url: str, path: str, body: dict[str, Any]) -> dict[str, Any]:
 
 
 def drain(url: str) -> set[str]:
-    """Drains the queue. Leased messages are included, because their leases expire within 3 s."""
+    """Drains the queue. Leased messages are included, because their leases expire within 3 s and back off for 1 s."""
     found: set[str] = set()
     while True:
-        messages = ask(url, f"/v1/queues/{QUEUE}/dequeue", {"max": 100, "waitMs": 6000, "leaseMs": 60000})["messages"]
+        messages = ask(url, f"/v1/queues/{QUEUE}/dequeue", {"max": 100, "waitMs": 7000, "leaseMs": 60000})["messages"]
         if not messages:
             return found
         found.update(message["body"] for message in messages)

@@ -3,6 +3,7 @@ using System.Text;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Store;
+using LockService.Store.Documents;
 using LockService.Testing;
 using Xunit;
 
@@ -37,6 +38,14 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
     {
         await using TestServer server = await TestServer.StartAnyAsync();
         await using var site = new Site(server);
+
+        // Without a backoff, a message whose lease expires several times cannot hold up the end of the test.
+        var settings = new QueueSettings { Backoff = TimeSpan.Zero };
+        await Eventually.TrueAsync("the queue exists", async () =>
+            await TriedAsync(() =>
+                site[0].CallAsync(queues => queues.SetAsync("q", settings, StateCondition.None, null, CancellationToken.None))
+            ) == true
+        );
         var checker = new QueueChecker(TimeProvider.System);
         using var producing = new CancellationTokenSource();
         using var consuming = new CancellationTokenSource();
