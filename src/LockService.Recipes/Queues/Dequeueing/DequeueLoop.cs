@@ -195,140 +195,153 @@ internal sealed class DequeueLoop(
         }
     }
 
-    /// <summary>Reads and leases, retrying after conflicts, until messages are leased or none is ready.</summary>
+    /// <summary>Finds the first ready messages, assigns them to the requests and leases them. Starts again after a failed write.</summary>
     /// <returns>False if no ready message is left.</returns>
     private async Task<bool> TakeAsync(List<PendingDequeue> requests, bool latest, bool refresh)
     {
-        bool isRetry = false;
-        bool isSynced = false;
-        bool reload = _expectsConflict && !latest;
-        bool isNewAttempt = true;
-        int conflicts = 0;
+        var search = new Search
+        {
+            Reload = _expectsConflict && !latest,
+            Refresh = refresh,
+            Latest = latest,
+            IsWindowOld = _windowValidUntil.HasPassed(clock),
+        };
         QuotaClass? quotaClass = null;
-        bool isWindowOld = _windowValidUntil.HasPassed(clock);
-
+        int conflicts = 0;
         window.CatchUp();
 
         // Dequeues do not conflict with enqueues, whose turns are for the pointer itself.
         using Turn turn = turns.Begin(queue.Pointer + ResourceName.Reserved);
-        while (true)
+        await WaitForTurnAsync(turn);
+        while (await FindReadyAsync(requests, search) is (VersionedTail tail, List<ReadyMessage> ready))
         {
-            // Wait once per write, not before each read. Loading the window can outlast a turn. If the loop then waited for another turn
-            // and started again, two instances would keep each other from ever writing (a livelock).
-            bool isNewTurn = isNewAttempt && await turn.WaitAsync(store.NewDeadline());
-            isNewAttempt = false;
-            if (isNewTurn)
+            // A redelivery needs no capacity, and may be the only way to free some. So after a quota has rejected a write, a redelivery
+            // does not share a write with first deliveries.
+            int redeliveries = quotaClass is null ? 0 : ready.FindIndex(message => message.Delivery is null);
+            List<TakenMessage> taken = leaser.Assign(tail.Tree, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
+
+            // One write leases all assigned messages. If it commits, their requests are completed.
+            taken.ForEach(message => message.Request.SetLeasing(true));
+            LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, turn, search.Synced ? null : window.AddOrderChecks);
+            taken.ForEach(message => message.Request.SetLeasing(false));
+            window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
+            if (result == LeasingResult.Leased)
             {
-                // Another instance has probably leased the first messages of the window.
+                turn.OnCommitted();
+                return ready.Count == CountWanted(requests) || taken.Count < ready.Count;
+            }
+
+            if (result != LeasingResult.OverLimit)
+            {
+                await RecoverAsync(result, search.Synced, ++conflicts, turn);
+                await WaitForTurnAsync(turn);
+            }
+            else if (quotaClass is null)
+            {
+                // The queue may be entitled to a higher quota. A rejection must not rest on cached messages, so read them again too.
+                quotaClass = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync, CancellationToken.None);
                 window.Reset();
-            }
-
-            if (isRetry)
-            {
-                requests.KeepPending(clock);
-            }
-
-            requests.RemoveAll(request => request.IsCompleted);
-            int wanted = Math.Min(MaxTaken, requests.Sum(request => request.Max));
-            if (wanted == 0)
-            {
-                return true;
-            }
-
-            if (reload && window.CanReload)
-            {
-                _expectsConflict = !await ReadAsync(window.ReloadAsync);
-            }
-            else if (refresh || CurrentTail() is null)
-            {
-                // The refresh of an empty window always syncs.
-                isSynced |= latest || window.Tail is null;
-                if (!await ReadAsync((client, token) => window.RefreshAsync(client, latest, token)))
-                {
-                    return false;
-                }
-            }
-
-            reload = false;
-            refresh = false;
-            isRetry = true;
-            if (CurrentTail() is not { } tail)
-            {
-                continue;
-            }
-
-            if (tail.Record.IsPaused)
-            {
-                // The watcher wakes the loop when the queue is resumed.
-                return false;
-            }
-
-            if (requests.Exists(request => request.IsCompleted))
-            {
-                // A request was cancelled during the read, and a write that included it would be withdrawn.
-                continue;
-            }
-
-            List<ReadyMessage> ready = window.Take(wanted, out int? toLoad);
-            if (window.Tail is null)
-            {
-                // The next message of a group is not in the window, which has therefore been reset.
-                continue;
-            }
-
-            if (toLoad is { } priority)
-            {
-                // The window needs another segment first, and the next iteration takes the messages again. Put them back before loading: a
-                // load reads a whole segment and skips only the messages that are in the window, so it would treat the taken messages as
-                // new.
-                window.PutBack(ready);
-                refresh = !await ReadAsync((client, token) => window.LoadAsync(client, priority, token));
-                isRetry = refresh;
-            }
-            else if (isWindowOld && (ready.Count == 0 || ready.Exists(first => first.Name.Number % SegmentName.Size == 0)))
-            {
-                window.Reset();
-                _windowValidUntil = Deadline.After(s_maxWindowAge, clock);
-                isWindowOld = false;
-            }
-            else if (ready.Count == 0)
-            {
-                return false;
-            }
-            else if (!isSynced && _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime)
-            {
-                window.PutBack(ready);
-                refresh = latest = true;
-            }
-            else
-            {
-                // A redelivery needs no capacity, and may be the only way to free some. So after a rejection it does not share a write
-                // with first deliveries.
-                int redeliveries = quotaClass is null ? 0 : ready.FindIndex(message => message.Delivery is null);
-                List<TakenMessage> taken = leaser.Assign(tail.Tree, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
-                taken.ForEach(message => message.Request.SetLeasing(true));
-                LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, turn, isSynced ? null : window.AddOrderChecks);
-                taken.ForEach(message => message.Request.SetLeasing(false));
-                window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
-                if (result == LeasingResult.Leased)
-                {
-                    turn.OnCommitted();
-                    return ready.Count == wanted || taken.Count < ready.Count;
-                }
-
-                if (result != LeasingResult.OverLimit)
-                {
-                    isNewAttempt = true;
-                    await RecoverAsync(result, isSynced, ++conflicts, turn);
-                }
-                else if (quotaClass is null)
-                {
-                    // A rejection must not rest on cached messages, so read them again too.
-                    quotaClass = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync, CancellationToken.None);
-                    window.Reset();
-                }
             }
         }
+
+        return requests.Count == 0;
+    }
+
+    private static int CountWanted(List<PendingDequeue> requests) => Math.Min(MaxTaken, requests.Sum(request => request.Max));
+
+    /// <summary>Waits once per write, not per read: a load can outlast a turn, so two instances would never write (a livelock).</summary>
+    private async Task WaitForTurnAsync(Turn turn)
+    {
+        if (await turn.WaitAsync(store.NewDeadline()))
+        {
+            // Another instance has probably leased the first messages of the window.
+            window.Reset();
+        }
+    }
+
+    /// <summary>Takes the first ready messages out of the window, reading as much of the queue as that needs.</summary>
+    /// <returns>Null if no request is pending, or the queue is empty, missing or paused. The watcher then reports any change.</returns>
+    private async Task<(VersionedTail, List<ReadyMessage>)?> FindReadyAsync(List<PendingDequeue> requests, Search search)
+    {
+        while (!search.IsRetry || requests.KeepPending(clock))
+        {
+            search.IsRetry = true;
+            requests.RemoveAll(request => request.IsCompleted);
+            if (requests.Count == 0 || !await UpdateWindowAsync(search))
+            {
+                return null;
+            }
+
+            VersionedTail? tail = CurrentTail();
+            if (tail is { Record.IsPaused: true })
+            {
+                return null;
+            }
+
+            // If a request was cancelled during the read, a write that included it would be withdrawn.
+            bool isCancelled = requests.Exists(request => request.IsCompleted);
+            if (tail is not null && !isCancelled && await TryTakeFromWindowAsync(CountWanted(requests), search) is { } ready)
+            {
+                return ready.Count > 0 ? (tail, ready) : null;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Reloads or refreshes the window if that is needed. Returns false if the queue does not exist.</summary>
+    private async Task<bool> UpdateWindowAsync(Search search)
+    {
+        bool exists = true;
+        if (search.Reload && window.CanReload)
+        {
+            _expectsConflict = !await ReadAsync(window.ReloadAsync);
+        }
+        else if (search.Refresh || CurrentTail() is null)
+        {
+            // The refresh of an empty window always syncs.
+            search.Synced |= search.Latest || window.Tail is null;
+            exists = await ReadAsync((client, token) => window.RefreshAsync(client, search.Latest, token));
+        }
+
+        search.Reload = search.Refresh = false;
+        return exists;
+    }
+
+    /// <returns>Null if the caller must try again, because the window was incomplete, too old, or likely to fail its order checks.</returns>
+    private async Task<List<ReadyMessage>?> TryTakeFromWindowAsync(int wanted, Search search)
+    {
+        List<ReadyMessage> ready = window.Take(wanted, out int? toLoad);
+        if (window.Tail is null)
+        {
+            // The next message of a group is not in the window, which has therefore been reset.
+            return null;
+        }
+
+        if (toLoad is { } priority)
+        {
+            // Put the messages back before loading the next segment, because a load treats every message outside the window as new.
+            window.PutBack(ready);
+            search.IsRetry = search.Refresh = !await ReadAsync((client, token) => window.LoadAsync(client, priority, token));
+            return null;
+        }
+
+        if (search.IsWindowOld && (ready.Count == 0 || ready.Exists(first => first.Name.Number % SegmentName.Size == 0)))
+        {
+            window.Reset();
+            _windowValidUntil = Deadline.After(s_maxWindowAge, clock);
+            search.IsWindowOld = false;
+            return null;
+        }
+
+        if (ready.Count > 0 && !search.Synced && _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime)
+        {
+            window.PutBack(ready);
+            search.Refresh = search.Latest = true;
+            return null;
+        }
+
+        return ready;
     }
 
     /// <summary>Prepares the window for the next attempt after a failed write.</summary>
@@ -380,4 +393,15 @@ internal sealed class DequeueLoop(
     }
 
     private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) => store.ReadAsync(read, CancellationToken.None);
+
+    /// <summary>What one call of <see cref="TakeAsync"/> has read, and must still read.</summary>
+    private sealed class Search
+    {
+        internal bool Reload; // Read the window's messages again.
+        internal bool Refresh; // Check for new and returned messages.
+        internal bool Latest; // Sync before every refresh.
+        internal bool Synced; // A synced read began after the requests arrived, so the write needs no order checks.
+        internal bool IsWindowOld; // Discard the window once it is empty or reaches a new segment.
+        internal bool IsRetry; // The last step made no progress, so check the requests' deadlines.
+    }
 }
