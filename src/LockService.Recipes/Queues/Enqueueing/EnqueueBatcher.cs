@@ -77,21 +77,9 @@ internal sealed class EnqueueBatcher(
         while (CurrentBatch.KeepPending(Clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
-            if (await turn.WaitAsync(deadline))
+            if (await turn.WaitAsync(deadline) && !await BeginTurnAsync(deadline))
             {
-                await queue.RefreshAsync(deadline);
-
-                // A turn is only one write, so include the requests that arrived while this writer waited for it. But they
-                // would starve an isolated request, which is written last.
-                if (!CurrentBatch.Exists(request => request.IsIsolated))
-                {
-                    ExtendBatch();
-                }
-
-                if (!CurrentBatch.KeepPending(Clock))
-                {
-                    return;
-                }
+                return;
             }
 
             EnqueueBatch batch = await NewBatchAsync(queue.Tail ?? await queue.FindAsync(deadline), CurrentBatch, readsKeys, deadline);
@@ -106,50 +94,66 @@ internal sealed class EnqueueBatcher(
                 return;
             }
 
-            CommitResult result;
-            AtomicWrite write;
-            try
+            switch (await CommitWithinQuotaAsync(batch, turn, deadline))
             {
-                (result, write) = await writer.CommitAsync(batch, turn, late => OnCommitted(batch, late), deadline);
-            }
-            catch (CoordinationException e) when (e.IsOverLimit())
-            {
-                batch.Requests.ToList().Reject(e);
-                continue;
-            }
-
-            if (result.Committed)
-            {
-                turn.OnCommitted();
-                OnCommitted(batch, result);
-                RejectAsFull(excess, batch);
-                requests.ForEach(request => request.TrySetResult(request.Results));
-                return;
-            }
-
-            if (CurrentBatch.TryReplay(result))
-            {
-                continue;
-            }
-
-            if (batch.StoresKey(write.Operations[result.FailedIndex].Path))
-            {
-                readsKeys = true;
-            }
-            else
-            {
-                // Another instance has enqueued messages, acknowledged the original of a duplicate, or created or deleted the queue.
-                turn.OnConflict();
-                if (result is { Error: ErrorCode.BadVersion, Reread: [{ } tail] })
-                {
-                    queue.Update(batch.Tree, tail);
-                }
-                else
-                {
-                    await queue.FindAsync(deadline);
-                }
+                case ({ Committed: true } result, _):
+                    turn.OnCommitted();
+                    OnCommitted(batch, result);
+                    RejectAsFull(excess, batch);
+                    requests.ForEach(request => request.TrySetResult(request.Results));
+                    return;
+                case (var failure, _) when CurrentBatch.TryReplay(failure):
+                    break;
+                case (var failure, var write) when batch.StoresKey(write.Operations[failure.FailedIndex].Path):
+                    readsKeys = true;
+                    break;
+                case (var conflict, _):
+                    turn.OnConflict();
+                    await UpdateTailAsync(batch.Tree, conflict, deadline);
+                    break;
             }
         }
+    }
+
+    /// <summary>Catches up after a wait for other instances. Returns false if no request is pending any more.</summary>
+    private async Task<bool> BeginTurnAsync(Deadline deadline)
+    {
+        await queue.RefreshAsync(deadline);
+
+        // A turn is only one write, so include the requests that arrived while this writer waited for it. But they would starve an
+        // isolated request, which is written last.
+        if (!CurrentBatch.Exists(request => request.IsIsolated))
+        {
+            ExtendBatch();
+        }
+
+        return CurrentBatch.KeepPending(Clock);
+    }
+
+    /// <returns>Null if the write exceeds a limit. The requests that have not failed then try again.</returns>
+    private async Task<(CommitResult, AtomicWrite)?> CommitWithinQuotaAsync(EnqueueBatch batch, Turn turn, Deadline deadline)
+    {
+        try
+        {
+            return await writer.CommitAsync(batch, turn, late => OnCommitted(batch, late), deadline);
+        }
+        catch (CoordinationException e) when (e.IsOverLimit())
+        {
+            batch.Requests.ToList().Reject(e);
+            return null;
+        }
+    }
+
+    /// <summary>Catches up with an instance that has enqueued, acknowledged a duplicate's original, or created or deleted the queue.</summary>
+    private async Task UpdateTailAsync(QueueTree tree, CommitResult conflict, Deadline deadline)
+    {
+        if (conflict is { Error: ErrorCode.BadVersion, Reread: [{ } tail] })
+        {
+            queue.Update(tree, tail);
+            return;
+        }
+
+        await queue.FindAsync(deadline);
     }
 
     private void RejectAsFull(List<PendingEnqueue> requests, EnqueueBatch batch) =>
