@@ -98,10 +98,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    /// <summary>
-    /// Loads the participants, decides and commits, and repeats that after each conflict until the deadline (steps 2 to 4 in the class
-    /// remarks).
-    /// </summary>
+    /// <summary>Loads the participants, decides and commits, and repeats that after each conflict until the deadline (steps 2 to 4).</summary>
     private async Task<(T Outcome, CommitResult? Written)> AttemptUntilDoneAsync<T>(
         TransactionParticipant[] participants,
         Func<(bool Commits, T Outcome)> decide,
@@ -120,23 +117,18 @@ internal sealed class TransactionRunner(
         for (bool isFirst = true; !deadline.HasPassed(clock); isFirst = false)
         {
             bool hasWaited = await turn.WaitAsync(deadline);
-            bool isCached = !hasWaited && (isFirst ? await TryLoadCachedAsync(participants, deadline) : reread is not null);
+            bool isCached = !hasWaited && await TryLoadWithoutReadAsync(participants, isFirst, reread, deadline);
             if (!isCached)
             {
                 session = pipelines.Session;
                 await LoadAsync(participants, await ReadAsync(paths, deadline), deadline);
-            }
-            else if (reread is not null)
-            {
-                await LoadAsync(participants, [.. reread], deadline);
             }
 
             reread = null;
             (bool commits, T outcome) = decide();
             if (!commits)
             {
-                bool isTorn = Array.Exists(participants, participant => participant.IsNewerThanSnapshot);
-                if (isTorn || (isCached && Array.Exists(participants, participant => participant.MayBeStale)))
+                if (MustConfirmRejection(participants, isCached))
                 {
                     continue;
                 }
@@ -145,14 +137,7 @@ internal sealed class TransactionRunner(
             }
 
             TransactionParticipant[] used = Array.FindAll(participants, participant => participant.IsUsed);
-            var write = new AtomicWrite(participants[0].Resource)
-            {
-                Session = session,
-                // A read behind the write is not a snapshot, so it suits only a single resource whose state may be cached.
-                Reread = participants is [{ MayBeStale: true }] && paths.Length <= 2 ? paths : [],
-                OnLateCommit = late => Array.ForEach(used, participant => participant.OnLateCommit(late)),
-            };
-            Array.ForEach(used, participant => participant.AddTo(write));
+            AtomicWrite write = BuildWrite(participants, used, paths, session);
             addOperations(write, outcome);
             Invariant.Check(write.Operations.Count > 0, "A decision to write must add at least one operation.");
             turn.AddEndTo(write);
@@ -194,17 +179,51 @@ internal sealed class TransactionRunner(
         throw StoreUnavailableException.Overtaken();
     }
 
-    /// <summary>Loads all participants from this instance's cache.</summary>
-    /// <returns>False if any participant must be read.</returns>
-    private static async Task<bool> TryLoadCachedAsync(TransactionParticipant[] participants, Deadline deadline)
+    /// <summary>Whether a rejection may rest on a torn read or on a stale cache (step 3).</summary>
+    private static bool MustConfirmRejection(TransactionParticipant[] participants, bool isCached) =>
+        Array.Exists(participants, participant => participant.IsNewerThanSnapshot)
+        || (isCached && Array.Exists(participants, participant => participant.MayBeStale));
+
+    /// <summary>Collects the changes and version checks of the participants that the decision has used (step 4).</summary>
+    private static AtomicWrite BuildWrite(
+        TransactionParticipant[] all,
+        TransactionParticipant[] used,
+        string[] paths,
+        ZooKeeperClient session
+    )
     {
-        if (!Array.TrueForAll(participants, participant => participant.Nodes.Count == 0 || participant.TryLoadCached()))
+        var write = new AtomicWrite(all[0].Resource)
+        {
+            Session = session,
+            // A read behind the write is not a snapshot, so it suits only a single resource whose state may be cached.
+            Reread = all is [{ MayBeStale: true }] && paths.Length <= 2 ? paths : [],
+            OnLateCommit = late => Array.ForEach(used, participant => participant.OnLateCommit(late)),
+        };
+        Array.ForEach(used, participant => participant.AddTo(write));
+        return write;
+    }
+
+    /// <summary>Loads all participants from the cache in the first attempt, and later from the read behind a failed write (step 2).</summary>
+    /// <returns>False if any participant must be read.</returns>
+    private static async Task<bool> TryLoadWithoutReadAsync(
+        TransactionParticipant[] participants,
+        bool isFirst,
+        IReadOnlyList<NodeData?>? reread,
+        Deadline deadline
+    )
+    {
+        if (reread is not null)
+        {
+            await LoadAsync(participants, [.. reread], deadline);
+            return true;
+        }
+
+        if (!isFirst || !Array.TrueForAll(participants, participant => participant.Nodes.Count == 0 || participant.TryLoadCached()))
         {
             return false;
         }
 
         await LoadAsync(Array.FindAll(participants, participant => participant.Nodes.Count == 0), [], deadline);
-
         return true;
     }
 
