@@ -107,12 +107,12 @@ export function messages(name, page) {
 }
 
 /**
- * The most recent nack reason.
+ * The most recent nack reason. Only the beginning and the end of a stack trace fit into the list.
  * @param {Api["QueueMessageReply"]} message
  */
 const why = (message) => {
   const last = message.deliveries.findLast((delivery) => delivery.reason);
-  return last && h("q", null, last.reason);
+  return last && h("q", null, last.reason?.replace(/^(.{60}).{4,}(.{60})$/su, "$1 … $2"));
 };
 
 /**
