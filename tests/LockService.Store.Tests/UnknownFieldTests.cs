@@ -28,6 +28,7 @@ public sealed class UnknownFieldTests
     [
         // The results in idempotency records, which are written once.
         "CounterOutcome",
+        "EnqueueResult",
         "StoredTransaction",
         "TakeOutcome",
         // The history of a configuration key is copied byte for byte.
