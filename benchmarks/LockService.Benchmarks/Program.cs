@@ -52,7 +52,7 @@ if (standalone is not null)
 foreach (StoreKind kind in options.Stores)
 {
     // Both sections use the same servers, so that these warm up only once.
-    await using var site = new Site(kind, options, ServiceProcess.BuiltAssembly);
+    await using var site = new Site(kind, options, ServiceProcess.Executable);
     await (throughput?.RunAsync(site) ?? Task.CompletedTask);
     await (latency?.RunAsync(site) ?? Task.CompletedTask);
 }

@@ -55,7 +55,7 @@ public sealed class ServiceFixture : IAsyncLifetime
     private async Task<ServiceProcess> StartAsync()
     {
         ServiceProcess process = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             $"--LockService:DataDirectory={_data.FullName}/data"
         );

@@ -11,15 +11,15 @@ public sealed class ServiceProcess : TestService
 {
     private readonly Process _process;
 
-    private ServiceProcess(string assembly, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
+    private ServiceProcess(string executable, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
     {
         string urls = secure is null ? Address.ToString() : $"{Address};{secure}";
-        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, assembly, "--urls", urls, .. settings]);
+        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, executable, "--urls", urls, .. settings]);
         start.RedirectStandardInput = true;
         start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
         _process = Process.Start(start)!;
         ProcessId = _process.Id;
-        bool isNative = !File.Exists(Path.Combine(Path.GetDirectoryName(assembly)!, "LockService.Api.dll"));
+        bool isNative = !File.Exists(Path.Combine(Path.GetDirectoryName(executable)!, "LockService.Api.dll"));
         Exited = WaitForExitAsync(isNative ? StartWatchdog() : null);
     }
 
@@ -31,7 +31,7 @@ public sealed class ServiceProcess : TestService
     /// The executable under test: <c>LOCKSERVICE_TEST_SERVICE</c>, which <c>tests/run.sh</c> sets to the native executable, or else
     /// <see cref="JitExecutable"/>.
     /// </summary>
-    public static string BuiltAssembly { get; } = Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_SERVICE") ?? JitExecutable;
+    public static string Executable { get; } = Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_SERVICE") ?? JitExecutable;
 
     /// <summary>The operating system's id of the process.</summary>
     public int ProcessId { get; }
@@ -40,27 +40,27 @@ public sealed class ServiceProcess : TestService
     public Task<int> Exited { get; }
 
     /// <summary>Starts the service and waits until it responds. It may not be ready yet.</summary>
-    /// <param name="assembly">The service's assembly.</param>
+    /// <param name="executable">The service's executable.</param>
     /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
     /// <param name="settings">Command-line arguments, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
-    public static Task<ServiceProcess> StartAsync(string assembly, string zooKeeper, params string[] settings) =>
-        StartAsync(assembly, zooKeeper, [], settings);
+    public static Task<ServiceProcess> StartAsync(string executable, string zooKeeper, params string[] settings) =>
+        StartAsync(executable, zooKeeper, [], settings);
 
     /// <summary>Starts the service and waits until it responds. It may not be ready yet.</summary>
-    /// <param name="assembly">The service's assembly.</param>
+    /// <param name="executable">The service's executable.</param>
     /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
     /// <param name="environment">Variables as <c>NAME=value</c>, optionally followed by a wrapper command that executes the service.</param>
     /// <param name="settings">Command-line arguments.</param>
     /// <param name="secure">An additional HTTPS address to listen on.</param>
     public static async Task<ServiceProcess> StartAsync(
-        string assembly,
+        string executable,
         string zooKeeper,
         IEnumerable<string> environment,
         IEnumerable<string> settings,
         Uri? secure = null
     )
     {
-        var service = new ServiceProcess(assembly, environment, [$"--LockService:ZooKeeper={zooKeeper}", .. settings], secure);
+        var service = new ServiceProcess(executable, environment, [$"--LockService:ZooKeeper={zooKeeper}", .. settings], secure);
         try
         {
             await service.LiveAsync();
@@ -74,7 +74,7 @@ public sealed class ServiceProcess : TestService
     }
 
     /// <summary>
-    /// Starts <see cref="BuiltAssembly"/> with <see cref="TestService.PatientStoreDeadlineMs"/> and waits until it responds. It may not be
+    /// Starts <see cref="Executable"/> with <see cref="TestService.PatientStoreDeadlineMs"/> and waits until it responds. It may not be
     /// ready yet. Tests of outages, failover and the documented defaults use <c>StartAsync</c>, which keeps the service's own deadline.
     /// </summary>
     /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
@@ -95,7 +95,7 @@ public sealed class ServiceProcess : TestService
     )
     {
         string[] arguments = [$"--LockService:StoreDeadlineMs={PatientStoreDeadlineMs}", .. settings];
-        return StartAsync(BuiltAssembly, zooKeeper, environment, arguments, secure);
+        return StartAsync(Executable, zooKeeper, environment, arguments, secure);
     }
 
     /// <summary>Removes variables that the service would misread: the tests' own settings, and the hint that it runs in a container.</summary>

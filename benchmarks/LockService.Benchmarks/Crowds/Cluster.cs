@@ -15,13 +15,13 @@ internal abstract class Cluster : IAsyncDisposable
     {
         if (options.Systems.Contains("service"))
         {
-            await using Cluster service = await ServiceCluster.StartAsync(ServiceProcess.BuiltAssembly);
+            await using Cluster service = await ServiceCluster.StartAsync(ServiceProcess.Executable);
             yield return ("LockService", service);
         }
 
-        if (options.Against is { } assembly)
+        if (options.Against is { } executable)
         {
-            await using Cluster other = await ServiceCluster.StartAsync(assembly);
+            await using Cluster other = await ServiceCluster.StartAsync(executable);
             yield return ("Other version", other);
         }
 

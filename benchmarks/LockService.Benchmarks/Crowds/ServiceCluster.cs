@@ -19,11 +19,14 @@ internal sealed class ServiceCluster(BackingStore store, ServiceProcess[] instan
     /// <summary>The server whose disk and znodes are measured. All three store the same data.</summary>
     internal ZooKeeperServer Server => store.Ensemble!.Servers[0];
 
-    internal static async Task<ServiceCluster> StartAsync(string assembly)
+    internal static async Task<ServiceCluster> StartAsync(string executable)
     {
         BackingStore store = await BackingStore.StartAsync(StoreKind.ZooKeeper, ServiceDeployment.ZooKeeperHeapGiB);
         string heap = $"--LockService:ZooKeeperMegabytes={ServiceDeployment.ZooKeeperHeapGiB * 1024}";
-        ServiceProcess[] instances = await Task.WhenAll(store.StartServiceAsync(assembly, heap), store.StartServiceAsync(assembly, heap));
+        ServiceProcess[] instances = await Task.WhenAll(
+            store.StartServiceAsync(executable, heap),
+            store.StartServiceAsync(executable, heap)
+        );
         await Task.WhenAll(instances.Select(instance => instance.ReadyAsync()));
         return new ServiceCluster(store, instances);
     }

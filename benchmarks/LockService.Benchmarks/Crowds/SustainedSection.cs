@@ -28,7 +28,7 @@ internal static class SustainedSection
     internal static async Task RunAsync(BenchmarkOptions options)
     {
         TimeSpan duration = options.TotalTime ?? TimeSpan.FromMinutes(10);
-        await using ServiceCluster cluster = await ServiceCluster.StartAsync(ServiceProcess.BuiltAssembly);
+        await using ServiceCluster cluster = await ServiceCluster.StartAsync(ServiceProcess.Executable);
         using var crowd = new Crowd(cluster.Addresses, timeout: TimeSpan.FromSeconds(5));
         crowd.Add(Workloads.OwnLocks());
         List<Sample> samples = [];

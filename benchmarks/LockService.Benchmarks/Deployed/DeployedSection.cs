@@ -22,11 +22,11 @@ internal sealed class DeployedSection(BenchmarkOptions options)
         await using PostgresDeployment postgres = await PostgresDeployment.StartAsync();
         await using var service = new ServiceDeployment("LockService", leader.Port);
         await using var other = new ServiceDeployment("Other version", leader.Port);
-        await service.StartAsync(ServiceProcess.BuiltAssembly, "/this");
+        await service.StartAsync(ServiceProcess.Executable, "/this");
         List<ServiceDeployment> services = [service];
-        if (options.Against is { } assembly)
+        if (options.Against is { } executable)
         {
-            await other.StartAsync(assembly, "/other");
+            await other.StartAsync(executable, "/other");
             services.Add(other);
         }
 

@@ -16,9 +16,9 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
     /// <summary>Whether requests have idempotency keys, as those of the client libraries do.</summary>
     internal bool SendsKeys { get; set; } = true;
 
-    /// <param name="assembly">The path of the service's assembly.</param>
+    /// <param name="executable">The path of the service's executable.</param>
     /// <param name="root">The root znode, which no other deployment may use.</param>
-    internal async Task StartAsync(string assembly, string root)
+    internal async Task StartAsync(string executable, string root)
     {
         string[] settings =
         [
@@ -29,7 +29,7 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
         ];
         foreach (DelayProxy link in Links)
         {
-            _instances.Add(await ServiceProcess.StartAsync(assembly, $"127.0.0.1:{link.Port}", settings));
+            _instances.Add(await ServiceProcess.StartAsync(executable, $"127.0.0.1:{link.Port}", settings));
             await _instances[^1].ReadyAsync();
         }
     }

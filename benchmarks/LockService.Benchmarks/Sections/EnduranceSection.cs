@@ -43,7 +43,7 @@ internal sealed class EnduranceSection(ServiceProcess service)
         {
             int port = FreePort.Next();
             await using ServiceProcess service = await ServiceProcess.StartAsync(
-                ServiceProcess.BuiltAssembly,
+                ServiceProcess.Executable,
                 "",
                 [$"TEST_LOCKSERVICE_STORE_PORT={port}"],
                 [$"--LockService:DataDirectory={data.FullName}"]

@@ -166,6 +166,6 @@ internal sealed class GrowingStore(StoreKind storeKind, ItemKind items) : IAsync
         // The service derives its limits from ZooKeeperMegabytes with a wide margin, so a million locks need more than the real heap.
         string limit =
             storeKind == StoreKind.Embedded ? "--LockService:EmbeddedMaxMegabytes=16384" : "--LockService:ZooKeeperMegabytes=8192";
-        _service = await _store!.StartServiceAsync(ServiceProcess.BuiltAssembly, _hasDefaultSettings ? [] : [limit]);
+        _service = await _store!.StartServiceAsync(ServiceProcess.Executable, _hasDefaultSettings ? [] : [limit]);
     }
 }

@@ -31,10 +31,10 @@ internal sealed class BackingStore(ZooKeeperEnsemble? ensemble) : IAsyncDisposab
     }
 
     /// <summary>Starts an instance on this store, which the caller must dispose. It may not be ready yet.</summary>
-    internal Task<ServiceProcess> StartServiceAsync(string assembly, params string[] settings) =>
+    internal Task<ServiceProcess> StartServiceAsync(string executable, params string[] settings) =>
         ensemble is null
-            ? ServiceProcess.StartAsync(assembly, "", [$"--LockService:DataDirectory={_directory.FullName}", .. settings])
-            : ServiceProcess.StartAsync(assembly, ensemble.ConnectString, settings);
+            ? ServiceProcess.StartAsync(executable, "", [$"--LockService:DataDirectory={_directory.FullName}", .. settings])
+            : ServiceProcess.StartAsync(executable, ensemble.ConnectString, settings);
 
     public async ValueTask DisposeAsync()
     {

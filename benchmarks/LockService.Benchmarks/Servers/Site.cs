@@ -10,8 +10,8 @@ namespace LockService.Benchmarks.Servers;
 /// </summary>
 /// <param name="kind">The service's store, which decides the number of servers.</param>
 /// <param name="options">The command-line options.</param>
-/// <param name="assembly">The path of the service's assembly.</param>
-internal sealed class Site(StoreKind kind, BenchmarkOptions options, string assembly) : IAsyncDisposable
+/// <param name="executable">The path of the service's executable.</param>
+internal sealed class Site(StoreKind kind, BenchmarkOptions options, string executable) : IAsyncDisposable
 {
     private readonly List<ServiceProcess> _services = [];
     private readonly HashSet<string> _warm = [];
@@ -52,10 +52,10 @@ internal sealed class Site(StoreKind kind, BenchmarkOptions options, string asse
         if (_services.Count == 0)
         {
             BackingStore store = await StoreAsync();
-            _services.Add(await store.StartServiceAsync(assembly, []));
+            _services.Add(await store.StartServiceAsync(executable, []));
             while (store.Ensemble is { } ensemble && _services.Count < options.Instances)
             {
-                _services.Add(await ServiceProcess.StartAsync(assembly, ensemble.ConnectString));
+                _services.Add(await ServiceProcess.StartAsync(executable, ensemble.ConnectString));
             }
         }
 

@@ -100,7 +100,7 @@ public sealed class IdentityProviderTests : IAsyncLifetime
         using var provider = new CertificateUrlTrap();
         using var collector = new CertificateUrlTrap();
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             [$"OTEL_EXPORTER_OTLP_ENDPOINT={collector.Server}", "OTEL_METRIC_EXPORT_INTERVAL=200"],
             SettingsFor(provider.Server)
@@ -137,7 +137,7 @@ public sealed class IdentityProviderTests : IAsyncLifetime
     }
 
     private Task<ServiceProcess> StartAsync() =>
-        ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, "", Environment, SettingsFor(_address));
+        ServiceProcess.StartAsync(ServiceProcess.Executable, "", Environment, SettingsFor(_address));
 
     private IResult Publish(string? json) => _keySet is null ? Results.StatusCode(503) : Results.Text(json, "application/json");
 }

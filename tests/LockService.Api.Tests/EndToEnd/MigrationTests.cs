@@ -21,7 +21,7 @@ public sealed class MigrationTests : IDisposable
     [Fact]
     public async Task Migration_to_an_ensemble_and_back_preserves_all_state()
     {
-        File.CreateSymbolicLink(Path.Combine(_directory, "lockservice"), ServiceProcess.BuiltAssembly);
+        File.CreateSymbolicLink(Path.Combine(_directory, "lockservice"), ServiceProcess.Executable);
         File.CreateSymbolicLink(Path.Combine(_directory, "lockctl"), Lockctl.Path);
         ClientState first = await WhileServingAsync("", Data, ClientState.TakeAsync);
         await RunAsync("backup \"$file\" --from \"$data\"", ("file", "first"), ("data", Data));

@@ -55,7 +55,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         await using SmallDisk disk = await SmallDisk.AcquireAsync();
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             disk.Wrapper,
             [$"--LockService:DataDirectory={disk.Path}/data"]

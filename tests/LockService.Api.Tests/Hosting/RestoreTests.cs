@@ -75,7 +75,7 @@ public sealed class RestoreTests : IDisposable
         string original = Path.Combine(_directory, "original");
         using EmbeddedServer old = Open(original);
         using var link = new Link(old.Port!.Value);
-        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{link.Port}");
+        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.Executable, $"127.0.0.1:{link.Port}");
         await service.ReadyAsync();
 
         using EmbeddedServer restored = Open(BackUpAndRestore(original, keepsLeases: true));

@@ -119,7 +119,7 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         collector.Start();
         var zooKeeper = (ZooKeeperServer)Cluster.ZooKeeper;
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             zooKeeper.ConnectString,
             [
                 $"OTEL_EXPORTER_OTLP_ENDPOINT=http://{collector.LocalEndpoint}",
@@ -143,7 +143,7 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     [Fact]
     public async Task Shutdown_is_clean_even_if_ZooKeeper_was_never_reached()
     {
-        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
+        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.Executable, $"127.0.0.1:{FreePort.Next()}");
 
         await service.TerminateAsync();
 

@@ -56,7 +56,7 @@ public sealed partial class MetricsTests(MeasuredService service)
     [Trait("Category", "Integration")]
     public async Task Server_errors_have_their_problem_code_as_error_type()
     {
-        await using ServiceProcess offline = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
+        await using ServiceProcess offline = await ServiceProcess.StartAsync(ServiceProcess.Executable, $"127.0.0.1:{FreePort.Next()}");
         var caller = new Caller(offline.Http);
 
         (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");

@@ -55,7 +55,7 @@ public sealed class ApiKeyTests : IDisposable
 
     private Task<ServiceProcess> StartServiceAsync(string[] keys) =>
         ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             "--LockService:Store=memory",
             $"--LockService:KeyFile={Write("keys", Principal(keys))}"

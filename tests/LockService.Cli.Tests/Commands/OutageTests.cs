@@ -11,7 +11,7 @@ public sealed class OutageTests
     public async Task Commands_fail_and_name_ZooKeeper_as_the_cause()
     {
         string server = $"127.0.0.1:{FreePort.Next()}";
-        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, server);
+        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.Executable, server);
         (int ExitCode, string Output, string Errors) status = default;
         await Eventually.TrueAsync("the status shows the server as unreachable", async () =>
             (status = await Lockctl.RunAsync(service.Address, "status")).Output.EndsWith("unreachable", StringComparison.Ordinal)

@@ -15,7 +15,7 @@ public sealed class ServeCommandTests : IDisposable
     [Fact]
     public async Task Service_serves_the_configured_URL_with_its_path_and_stops_on_SIGTERM()
     {
-        File.CreateSymbolicLink(Path.Combine(_folder.FullName, "lockservice"), ServiceProcess.BuiltAssembly);
+        File.CreateSymbolicLink(Path.Combine(_folder.FullName, "lockservice"), ServiceProcess.Executable);
         var address = new Uri($"http://127.0.0.1:{FreePort.Next()}/shard-a/");
         await using Lockctl service = Lockctl.Start(
             address,

@@ -32,7 +32,7 @@ public sealed class AlertTests : IAsyncLifetime
         ];
         await SetShareAsync(10);
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             $"127.0.0.1:{_network.Port}",
             [.. settings.Select(setting => $"--LockService:{setting}")]
         );

@@ -16,12 +16,12 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
 
     internal Uri Address { get; } = new($"http://127.0.0.1:{FreePort.Next()}");
 
-    internal async Task StartAsync(string assembly)
+    internal async Task StartAsync(string executable)
     {
         string config = await File.ReadAllTextAsync(Repository.File("deploy/haproxy.cfg"));
         for (int i = 0; i < s_names.Length; i++)
         {
-            _instances.Add(await StartInstanceAsync(assembly));
+            _instances.Add(await StartInstanceAsync(executable));
             config = config.Replace($":{8081 + i}", $":{_instances[i].Address.Port}", StringComparison.Ordinal);
         }
 
@@ -35,12 +35,12 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
     }
 
     /// <summary>HAProxy must detect the old instance's shutdown by itself. It is only given the new instance's port.</summary>
-    internal async Task ReplaceInstanceAsync(int index, string assembly)
+    internal async Task ReplaceInstanceAsync(int index, string executable)
     {
         ServiceProcess old = _instances[index];
         await old.TerminateAsync();
         Assert.Equal(0, await Eventually.CompletesAsync("the instance has ended", old.Exited));
-        _instances[index] = await StartInstanceAsync(assembly);
+        _instances[index] = await StartInstanceAsync(executable);
         await old.DisposeAsync();
         await AskHaproxyAsync($"set server lockservice/{s_names[index]} addr 127.0.0.1 port {_instances[index].Address.Port}");
         await AllAreUsedAsync();
@@ -63,9 +63,9 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         await Task.WhenAll(_instances.Select(instance => instance.DisposeAsync().AsTask()));
     }
 
-    private async Task<ServiceProcess> StartInstanceAsync(string assembly)
+    private async Task<ServiceProcess> StartInstanceAsync(string executable)
     {
-        ServiceProcess instance = await ServiceProcess.StartAsync(assembly, ensemble.ConnectString, "--LockService:DrainDelayMs=3000");
+        ServiceProcess instance = await ServiceProcess.StartAsync(executable, ensemble.ConnectString, "--LockService:DrainDelayMs=3000");
         await instance.ReadyAsync();
         return instance;
     }

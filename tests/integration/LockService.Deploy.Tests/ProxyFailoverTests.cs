@@ -34,7 +34,7 @@ public sealed class ProxyFailoverTests(ProxiedService service) : IClassFixture<P
     public async Task Instance_without_ZooKeeper_is_avoided()
     {
         await using ServiceProcess isolated = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             $"127.0.0.1:{FreePort.Next()}",
             ProxiedService.PathBase
         );

@@ -36,14 +36,14 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     [Fact]
     public async Task Ten_rounds_lose_no_request_no_lease_and_no_queue_position()
     {
-        await _cluster.StartAsync(ServiceProcess.BuiltAssembly);
+        await _cluster.StartAsync(ServiceProcess.Executable);
         for (int round = 0; round < 10; round++)
         {
             JsonNode held = await _prompt.PostAsync("locks/queue/acquire", new { ttlMs = 600_000 });
             List<Task<long>> waiters = await QueueUpAsync();
             int before = _prompt.Failures.Count;
 
-            await UnderLoadAsync(() => ReplaceInstancesAsync(ServiceProcess.BuiltAssembly));
+            await UnderLoadAsync(() => ReplaceInstancesAsync(ServiceProcess.Executable));
             Assert.True(
                 _prompt.Failures.Count == before,
                 $"Requests that did not wait have failed:\n{string.Join('\n', _prompt.Failures.Skip(before))}"
@@ -69,18 +69,18 @@ public sealed class RollingUpdateTests : IAsyncLifetime
 
         await UnderLoadAsync(async () =>
         {
-            await ReplaceInstancesAsync(ServiceProcess.BuiltAssembly);
+            await ReplaceInstancesAsync(ServiceProcess.Executable);
             await ReplaceInstancesAsync(previous);
         });
 
         Report($"the update from {revision} and back");
     }
 
-    private async Task ReplaceInstancesAsync(string assembly)
+    private async Task ReplaceInstancesAsync(string executable)
     {
         for (int i = 0; i < 3; i++)
         {
-            await _cluster.ReplaceInstanceAsync(i, assembly);
+            await _cluster.ReplaceInstanceAsync(i, executable);
             int before = _witness.Entered;
             await Eventually.TrueAsync("the lock has changed hands ten more times", () => _witness.Entered > before + 10);
         }

@@ -43,7 +43,7 @@ internal sealed class Shell : IAsyncDisposable
             RedirectStandardError = true,
         };
         ServiceProcess.HideTestVariables(start);
-        start.Environment["SERVICE"] = ServiceProcess.BuiltAssembly;
+        start.Environment["SERVICE"] = ServiceProcess.Executable;
         start.Environment["PORT"] = $"{FreePort.Next()}";
         start.Environment["OTHER_PORT"] = $"{FreePort.Next()}";
         File.WriteAllText(OutputFile, "");

@@ -92,7 +92,7 @@ public sealed class ConformanceService : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             $"--LockService:DataDirectory={_data}",
             "--LockService:StoreDeadlineMs=60000"

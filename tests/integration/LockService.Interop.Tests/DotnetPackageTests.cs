@@ -58,7 +58,7 @@ public sealed class DotnetPackageTests : IDisposable
 
         await RunAsync("dotnet", "build", _folder, "--output", $"{_folder}/out", "--nologo", "--verbosity", "quiet", "-nodeReuse:false");
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             $"--LockService:DataDirectory={_folder}/data"
         );

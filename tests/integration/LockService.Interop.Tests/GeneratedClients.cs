@@ -20,7 +20,7 @@ public sealed class GeneratedClients : IAsyncLifetime
     {
         // Use a long store deadline, because the compilers can starve the service of CPU time.
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+            ServiceProcess.Executable,
             "",
             $"--LockService:DataDirectory={_data}",
             "--LockService:StoreDeadlineMs=60000"

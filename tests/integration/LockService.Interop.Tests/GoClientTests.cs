@@ -9,7 +9,7 @@ public sealed class GoClientTests
     [Fact]
     public Task Client_passes_its_own_tests() =>
         RunAsync(
-            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000",
+            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000",
             "go",
             "test",
             "-vet=off",

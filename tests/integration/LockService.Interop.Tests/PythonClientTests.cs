@@ -53,7 +53,7 @@ public sealed class PythonClientTests
 
     private static Task<string> PytestAsync(string marker) =>
         RunAsync(
-            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000",
+            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000",
             Python,
             "-m",
             "pytest",

@@ -23,7 +23,7 @@ public sealed class TypeScriptClientTests
         await Compiled;
         await Tool.RunAsync(
             "env",
-            $"LOCKSERVICE_TEST_SERVICE={ServiceProcess.BuiltAssembly}",
+            $"LOCKSERVICE_TEST_SERVICE={ServiceProcess.Executable}",
             "node",
             "--test",
             "--test-force-exit",

@@ -24,18 +24,18 @@ internal sealed class FaultRun(FaultRunOptions options)
     /// <exception cref="Exception">The suite itself failed. Violations by the service are returned in the report instead.</exception>
     internal async Task<FaultReport> RunAsync()
     {
-        string assembly = options.UpgradeFrom ?? options.Assembly;
+        string executable = options.UpgradeFrom ?? options.Executable;
         await using FaultCluster cluster = await (
             options.IsEmbedded
-                ? FaultCluster.StartEmbeddedAsync(assembly)
-                : FaultCluster.StartAsync(assembly, beginsCalm: true, hasShippedTimeouts: true)
+                ? FaultCluster.StartEmbeddedAsync(executable)
+                : FaultCluster.StartAsync(executable, beginsCalm: true, hasShippedTimeouts: true)
         );
         await cluster.StartIdleAsync();
         Replicas? replicas = options.IsEmbedded ? null : new Replicas(cluster);
         IReadOnlyList<IWorkload> workloads = options.Workloads(cluster, options.Seed, _start);
         var pulse = new Pulse(cluster, _clock, _start);
         var store = new StorePulse(cluster, _clock, _start);
-        RollingUpgrade? upgrade = options.UpgradeFrom is null ? null : new(cluster, pulse, options.UpgradeFrom, options.Assembly);
+        RollingUpgrade? upgrade = options.UpgradeFrom is null ? null : new(cluster, pulse, options.UpgradeFrom, options.Executable);
         var scheduler = new FaultScheduler(cluster, options.Nemeses, pulse.AllWriteAsync, options.Seed, _clock, _start);
         using var clientsStop = new CancellationTokenSource();
         using var pulseStops = new CancellationTokenSource();

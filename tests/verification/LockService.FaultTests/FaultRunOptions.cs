@@ -8,11 +8,11 @@ namespace LockService.FaultTests;
 /// <summary>The parameters of a <see cref="FaultRun"/>.</summary>
 internal sealed record FaultRunOptions
 {
-    /// <summary>The service's assembly. Default: the one built with the tests.</summary>
-    internal string Assembly { get; init; } = ServiceProcess.BuiltAssembly;
+    /// <summary>The service's executable. Default: the one built with the tests.</summary>
+    internal string Executable { get; init; } = ServiceProcess.Executable;
 
     /// <summary>
-    /// The assembly of an older build. If set, the cluster starts with that build, is upgraded to <see cref="Assembly"/> during the faults,
+    /// The executable of an older build. If set, the cluster starts with that build, is upgraded to <see cref="Executable"/> during the faults,
     /// and is rolled back. Default: none.
     /// </summary>
     internal string? UpgradeFrom { get; init; }

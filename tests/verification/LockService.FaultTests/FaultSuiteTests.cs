@@ -11,7 +11,7 @@ namespace LockService.FaultTests;
 /// <remarks>
 /// <c>LOCKSERVICE_FAULT_MINUTES</c> selects a long run with that many minutes of faults. <c>LOCKSERVICE_FAULT_OPERATIONS</c> ends the
 /// faults early after that many operations. <c>LOCKSERVICE_SEED</c> repeats the choices of an earlier run.
-/// <c>LOCKSERVICE_FAULT_UPGRADE_FROM</c> names the assembly of an older build, for a rolling upgrade and a rollback during the faults.
+/// <c>LOCKSERVICE_FAULT_UPGRADE_FROM</c> names the executable of an older build, for a rolling upgrade and a rollback during the faults.
 /// </remarks>
 public sealed class FaultSuiteTests(ITestOutputHelper output)
 {

@@ -226,7 +226,7 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
                 new ZooKeeperOptions { Servers = ConnectString.Parse(Server.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) }
             );
             Service = await ServiceProcess.StartAsync(
-                ServiceProcess.BuiltAssembly,
+                ServiceProcess.Executable,
                 Server.ConnectString,
                 "--LockService:SessionTimeoutMs=60000",
                 "--LockService:StoreDeadlineMs=20000"

@@ -37,9 +37,9 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// <summary>Every instance that was ever created, for disposal.</summary>
     private readonly ConcurrentQueue<Instance> _created = new();
 
-    private FaultCluster(string assembly)
+    private FaultCluster(string executable)
     {
-        _assembly = assembly;
+        _assembly = executable;
         _ports = [FreePort.Next()];
         _data = Directory.CreateTempSubdirectory("lockservice-faults-");
         Instances = [.. Enumerable.Range(0, Size).Select(_ => NewInstance())];
@@ -49,7 +49,7 @@ internal sealed class FaultCluster : IAsyncDisposable
     private FaultCluster(
         ZooKeeperEnsemble zooKeeper,
         Dictionary<(int, int), List<Link>> between,
-        string assembly,
+        string executable,
         int sessionTimeoutMs,
         int instances
     )
@@ -57,7 +57,7 @@ internal sealed class FaultCluster : IAsyncDisposable
         Ensemble = zooKeeper;
         _ports = [.. zooKeeper.Servers.Select(server => server.Port)];
         _between = between;
-        _assembly = assembly;
+        _assembly = executable;
         _sessionTimeoutMs = sessionTimeoutMs;
         Instances = [.. Enumerable.Range(0, instances).Select(_ => NewInstance())];
     }
@@ -92,7 +92,7 @@ internal sealed class FaultCluster : IAsyncDisposable
         ];
 
     /// <summary>Starts the cluster and waits until all instances are ready.</summary>
-    /// <param name="assembly">The service's assembly.</param>
+    /// <param name="executable">The service's executable.</param>
     /// <param name="beginsCalm">
     /// If true, each server starts with a normal zxid, so that the run begins without the elections that zxid overflows cause. A server
     /// moves close to the overflow (see <see cref="BeforeRollOver"/>) only when it is first restarted.
@@ -105,7 +105,7 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// a stalling machine.
     /// </param>
     internal static async Task<FaultCluster> StartAsync(
-        string assembly,
+        string executable,
         bool beginsCalm = false,
         int sessionTimeoutMs = Instance.ShortSessionTimeoutMs,
         int instances = Size,
@@ -151,7 +151,7 @@ internal sealed class FaultCluster : IAsyncDisposable
             server.Options = NearRollOver(server.Options);
         }
 
-        return await StartAsync(new FaultCluster(ensemble, between, assembly, sessionTimeoutMs, instances));
+        return await StartAsync(new FaultCluster(ensemble, between, executable, sessionTimeoutMs, instances));
 
         static ZooKeeperServerOptions NearRollOver(ZooKeeperServerOptions options) =>
             options with
@@ -164,7 +164,7 @@ internal sealed class FaultCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a cluster in embedded mode and waits until all instances are ready.</summary>
-    internal static Task<FaultCluster> StartEmbeddedAsync(string assembly) => StartAsync(new FaultCluster(assembly));
+    internal static Task<FaultCluster> StartEmbeddedAsync(string executable) => StartAsync(new FaultCluster(executable));
 
     private static async Task<FaultCluster> StartAsync(FaultCluster cluster)
     {

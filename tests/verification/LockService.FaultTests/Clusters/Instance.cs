@@ -18,12 +18,12 @@ internal sealed class Instance : IAsyncDisposable
     private ServiceProcess? _process;
 
     /// <param name="number">The instance's zero-based index.</param>
-    /// <param name="assembly">The service's assembly.</param>
+    /// <param name="executable">The service's executable.</param>
     /// <param name="servers">The ZooKeeper servers' client ports.</param>
-    internal Instance(int number, string assembly, IEnumerable<int> servers)
+    internal Instance(int number, string executable, IEnumerable<int> servers)
     {
         Number = number;
-        Assembly = assembly;
+        Executable = executable;
         ToZooKeeper = [.. servers.Select(port => new Link(port))];
         Front = new Link(1);
         var address = new Uri($"http://127.0.0.1:{Front.Port}");
@@ -32,8 +32,8 @@ internal sealed class Instance : IAsyncDisposable
 
     internal int Number { get; }
 
-    /// <summary>The service's assembly. A change takes effect when the process next starts.</summary>
-    internal string Assembly { get; set; }
+    /// <summary>The service's executable. A change takes effect when the process next starts.</summary>
+    internal string Executable { get; set; }
 
     /// <summary>The environment variables that make this instance host the embedded store. Empty if it does not host the store.</summary>
     internal string[] Embedded { get; set; } = [];
@@ -68,7 +68,7 @@ internal sealed class Instance : IAsyncDisposable
 
         // With the smallest pages, even a few waiters create and delete pages all the time.
         ServiceProcess process = await ServiceProcess.StartAsync(
-            Assembly,
+            Executable,
             servers,
             ["TEST_LOCKSERVICE_PAGE_ENTRIES=2", .. Embedded, .. environment ?? []],
             settings

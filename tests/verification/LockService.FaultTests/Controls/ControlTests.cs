@@ -38,8 +38,8 @@ public sealed class ControlTests(ITestOutputHelper output)
         using var build = new MutantBuild(ServiceProcess.JitExecutable);
         foreach (Mutant mutant in Wanted())
         {
-            string assembly = await build.BuildAsync(mutant);
-            if (!await IsFoundAsync(mutant, assembly))
+            string executable = await build.BuildAsync(mutant);
+            if (!await IsFoundAsync(mutant, executable))
             {
                 missed.Add($"{mutant.Name}: {mutant.Checker}");
             }
@@ -48,11 +48,11 @@ public sealed class ControlTests(ITestOutputHelper output)
         Assert.Empty(missed);
     }
 
-    private async Task<bool> IsFoundAsync(Mutant mutant, string assembly)
+    private async Task<bool> IsFoundAsync(Mutant mutant, string executable)
     {
         if (mutant.DirectedTest is { } test)
         {
-            IReadOnlyList<string> violations = await test(assembly);
+            IReadOnlyList<string> violations = await test(executable);
             string? first = violations.FirstOrDefault(violation => violation.Contains(mutant.Checker, StringComparison.Ordinal));
             await TellAsync($"{mutant.Name}: {violations.Count} violations in its directed test\n  {first}");
             return first is not null;
@@ -62,7 +62,7 @@ public sealed class ControlTests(ITestOutputHelper output)
         {
             var options = new FaultRunOptions
             {
-                Assembly = assembly,
+                Executable = executable,
                 Duration = s_durations[run],
                 Seed = Seed + run,
                 Nemeses = mutant.Nemeses,

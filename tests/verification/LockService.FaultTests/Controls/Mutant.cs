@@ -18,7 +18,7 @@ internal sealed record Mutant : SourcePatch
     internal required string Checker { get; init; }
 
     /// <summary>
-    /// A test to run instead of random faults, for a failure that they rarely provoke. Given the mutant's assembly, it returns the
+    /// A test to run instead of random faults, for a failure that they rarely provoke. Given the mutant's executable, it returns the
     /// violations. Default: none.
     /// </summary>
     internal Func<string, Task<IReadOnlyList<string>>>? DirectedTest { get; init; }

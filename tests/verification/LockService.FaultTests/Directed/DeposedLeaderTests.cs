@@ -59,17 +59,17 @@ public sealed class DeposedLeaderTests
     [Fact]
     public async Task Idle_instance_on_a_deposed_leader_returns_no_stale_read_or_rejection()
     {
-        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.BuiltAssembly);
+        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.Executable);
 
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
     /// <summary>Runs the test against a build of the service, and returns the violations.</summary>
-    internal static async Task<IReadOnlyList<string>> RunAsync(string assembly)
+    internal static async Task<IReadOnlyList<string>> RunAsync(string executable)
     {
         // With these timeouts the deposed leader keeps serving for a minute, and proposes nothing by itself, however slow the machine is.
         await using FaultCluster cluster = await FaultCluster.StartAsync(
-            assembly,
+            executable,
             beginsCalm: true,
             sessionTimeoutMs: 60_000,
             instances: 1,

@@ -11,15 +11,15 @@ public sealed class FrozenInstanceTests
     [Fact]
     public async Task Instance_that_was_frozen_beyond_its_session_does_not_overwrite_a_recreated_counter()
     {
-        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.BuiltAssembly);
+        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.Executable);
 
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
     /// <summary>Runs the test against a build of the service, and returns the violations.</summary>
-    internal static async Task<IReadOnlyList<string>> RunAsync(string assembly)
+    internal static async Task<IReadOnlyList<string>> RunAsync(string executable)
     {
-        await using FaultCluster cluster = await FaultCluster.StartAsync(assembly, beginsCalm: true, instances: 1);
+        await using FaultCluster cluster = await FaultCluster.StartAsync(executable, beginsCalm: true, instances: 1);
         FrozenInstance scenario = await FrozenInstance.StartAsync(cluster, new Requests(cluster.Instances));
         FrozenInstance.Result? result = null;
         await Eventually.TrueAsync(

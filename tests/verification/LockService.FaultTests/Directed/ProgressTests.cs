@@ -15,7 +15,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
     [Fact]
     public async Task Standbys_at_a_frozen_and_at_an_isolated_instance_get_their_locks_while_the_faults_last()
     {
-        await using FaultCluster cluster = await FaultCluster.StartAsync(ServiceProcess.BuiltAssembly, beginsCalm: true);
+        await using FaultCluster cluster = await FaultCluster.StartAsync(ServiceProcess.Executable, beginsCalm: true);
         (Instance frozen, Instance isolated, Instance healthy) = (cluster.Instances[0], cluster.Instances[1], cluster.Instances[2]);
         long start = TimeProvider.System.GetTimestamp();
         var pulse = new Pulse(cluster, TimeProvider.System, start);

@@ -23,16 +23,16 @@ public sealed class RollingRestartTests
     [Fact]
     public async Task Leases_and_replicas_survive_two_rolling_restarts_after_a_fuzzy_snapshot()
     {
-        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.BuiltAssembly);
+        IReadOnlyList<string> violations = await RunAsync(ServiceProcess.Executable);
 
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
     /// <summary>Runs the test against a build of the service, and returns the violations.</summary>
-    internal static async Task<IReadOnlyList<string>> RunAsync(string assembly)
+    internal static async Task<IReadOnlyList<string>> RunAsync(string executable)
     {
         await using FaultCluster cluster = await FaultCluster.StartAsync(
-            assembly,
+            executable,
             beginsCalm: true,
             sessionTimeoutMs: 60_000,
             instances: 1,

@@ -19,7 +19,7 @@ public sealed class ClusterProbe : IAsyncLifetime
 
     /// <inheritdoc/>
     public async ValueTask InitializeAsync() =>
-        Cluster = await FaultCluster.StartAsync(ServiceProcess.BuiltAssembly, sessionTimeoutMs: SessionTimeoutMs);
+        Cluster = await FaultCluster.StartAsync(ServiceProcess.Executable, sessionTimeoutMs: SessionTimeoutMs);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();

@@ -44,7 +44,7 @@ public sealed class AddedFieldTests
         using var build = new MutantBuild(ServiceProcess.JitExecutable);
         string nextRelease = await build.BuildAsync(s_nextRelease);
         await using TestServer store = await TestServer.StartInMemoryAsync();
-        await using var oldInstance = new Instance(0, ServiceProcess.BuiltAssembly, [store.Port]);
+        await using var oldInstance = new Instance(0, ServiceProcess.Executable, [store.Port]);
         await using var newInstance = new Instance(1, nextRelease, [store.Port]);
         await Task.WhenAll(oldInstance.StartAsync(), newInstance.StartAsync());
         var older = new Requests(oldInstance);

@@ -12,9 +12,9 @@ namespace LockService.FaultTests.Upgrades;
 /// </summary>
 /// <param name="cluster">A cluster that runs the old build.</param>
 /// <param name="pulse">Counts the writes that each instance acknowledges.</param>
-/// <param name="oldAssembly">The old build.</param>
-/// <param name="newAssembly">The new build.</param>
-internal sealed class RollingUpgrade(FaultCluster cluster, Pulse pulse, string oldAssembly, string newAssembly)
+/// <param name="oldExecutable">The old build.</param>
+/// <param name="newExecutable">The new build.</param>
+internal sealed class RollingUpgrade(FaultCluster cluster, Pulse pulse, string oldExecutable, string newExecutable)
 {
     private static readonly TimeSpan s_untilServing = TimeSpan.FromMinutes(2);
 
@@ -32,7 +32,7 @@ internal sealed class RollingUpgrade(FaultCluster cluster, Pulse pulse, string o
     /// <summary>The steps, spread evenly over the given period of the run.</summary>
     internal IEnumerable<PlannedFault> Plan(TimeSpan from, TimeSpan duration)
     {
-        Nemesis[] steps = [.. Steps("upgrade", newAssembly), .. Steps("rollback", oldAssembly)];
+        Nemesis[] steps = [.. Steps("upgrade", newExecutable), .. Steps("rollback", oldExecutable)];
         return steps.Select((step, index) => new PlannedFault(step, from + (duration * index / steps.Length)));
     }
 
@@ -42,16 +42,16 @@ internal sealed class RollingUpgrade(FaultCluster cluster, Pulse pulse, string o
 
     private static string Figure(string build, string phase) => $"writes by the {build} build during the {phase}";
 
-    private IEnumerable<Nemesis> Steps(string phase, string assembly) =>
+    private IEnumerable<Nemesis> Steps(string phase, string executable) =>
         cluster.AllInstances.Select(instance => new Nemesis($"{phase} of an instance", NemesisTarget.Instances, (_, _, _) =>
-            ReplaceAsync(instance, assembly, phase)
+            ReplaceAsync(instance, executable, phase)
         ));
 
-    private async Task ReplaceAsync(Instance replaced, string assembly, string phase)
+    private async Task ReplaceAsync(Instance replaced, string executable, string phase)
     {
         await replaced.ShutDownAsync();
         CountWrites(phase);
-        replaced.Assembly = assembly;
+        replaced.Executable = executable;
         await replaced.StartAsync();
 
         // Like an operator, continue only when the cluster serves again. So every mix of the builds gets requests.
@@ -67,13 +67,13 @@ internal sealed class RollingUpgrade(FaultCluster cluster, Pulse pulse, string o
     /// <summary>Attributes the writes since the previous step to the builds.</summary>
     private void CountWrites(string phase)
     {
-        bool isMixed = cluster.Instances.DistinctBy(instance => instance.Assembly).Count() > 1;
+        bool isMixed = cluster.Instances.DistinctBy(instance => instance.Executable).Count() > 1;
         foreach (Instance instance in cluster.Instances)
         {
             long written = pulse.WrittenBy(instance);
             if (isMixed)
             {
-                _writes[Figure(instance.Assembly == oldAssembly ? "old" : "new", phase)] += written - _counted[instance.Number];
+                _writes[Figure(instance.Executable == oldExecutable ? "old" : "new", phase)] += written - _counted[instance.Number];
             }
 
             _counted[instance.Number] = written;
