@@ -14,7 +14,7 @@ jobs:
   packages:
     needs: ci
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     permissions:
       contents: write
     steps:
@@ -43,7 +43,7 @@ jobs:
   image:
     needs: packages
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 60
     permissions:
       contents: read
       packages: write

@@ -7,7 +7,7 @@ using LockService.Cli.Output;
 namespace LockService.Cli.Commands;
 
 /// <summary>
-/// Runs the service's executable. It is shipped separately, because it is ten times the size of <c>lockctl</c> and few clients need it.
+/// Runs the service's executable. It is shipped separately, because it is four times the size of <c>lockctl</c> and few clients need it.
 /// </summary>
 internal static class ServiceProgram
 {
