@@ -33,7 +33,7 @@ public final class RateLimit extends Resource {
         return Requester.unchecked(() -> take(cost, Duration.ZERO));
     }
 
-    /** Consumes units, or throws {@link RateLimitedException} if the wait (at most 100 s) is too short. An abandoned wait is not refunded. */
+    /** Consumes units, or throws {@link RateLimitedException} if the wait (up to 100 s) is too short. A cancelled wait is not refunded. */
     public State take(long cost, Duration wait) throws InterruptedException {
         return requester.await(post("take", fields.with("cost", cost)).waiting(Clock.nanos(wait))).as(State.class);
     }
