@@ -12,7 +12,8 @@ internal static class CounterExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["setCounter"] = """{ "value": 42 }""",
+            // Postman imports an example whose only field is "value" as that value.
+            ["setCounter"] = """{ "value": 42, "ttlMs": null }""",
             ["incrementCounter"] = """{ "by": 1, "min": 0, "max": 1000000, "initial": 0 }""",
         },
         Replies = new Dictionary<string, string>

@@ -11,7 +11,8 @@ namespace LockService.Api.Requests;
 
 /// <summary>
 /// The <c>Idempotency-Key</c> request header. The IETF draft requires a quoted string and most clients send a bare one, so both forms are
-/// accepted and name the same key.
+/// accepted and name the same key. An empty header is no key. That is the default in the OpenAPI document, because Postman would
+/// otherwise invent one key and send it with every request.
 /// </summary>
 internal static class IdempotencyKey
 {
@@ -20,7 +21,7 @@ internal static class IdempotencyKey
     internal const int MaxLength = 128;
 
     /// <summary>The syntax for the OpenAPI document: up to 128 characters, bare or as a quoted string with backslash escapes.</summary>
-    internal const string Pattern = """^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$""";
+    internal const string Pattern = """^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")?$""";
 
     private const string Rule = "must be sent once and have 1 to 128 printable ASCII characters, optionally enclosed in double quotes.";
 
@@ -32,7 +33,7 @@ internal static class IdempotencyKey
             return;
         }
 
-        if (!context.Request.Headers.TryGetValue(Header, out StringValues values))
+        if (!context.Request.Headers.TryGetValue(Header, out StringValues values) || values == "")
         {
             return;
         }
@@ -87,7 +88,7 @@ internal static class IdempotencyKey
         }
     }
 
-    /// <summary>Returns the key without its quotes, or null if the header is malformed.</summary>
+    /// <summary>Returns the key without its quotes, or null if the header is empty or malformed.</summary>
     internal static string? Parse(StringValues values)
     {
         if (values.Count != 1 || values[0] is not { Length: > 0 } text || text.AsSpan().IndexOfAnyExceptInRange(' ', '~') >= 0)
@@ -149,8 +150,13 @@ internal static class IdempotencyKeyExtensions
     private static readonly ParameterMetadata s_parameter = new(
         ParameterLocation.Header,
         IdempotencyKey.Header,
-        "A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
-        new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
+        "A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
+        new()
+        {
+            Type = JsonSchemaType.String,
+            Pattern = IdempotencyKey.Pattern,
+            Default = "",
+        }
     );
 
     /// <summary>Accepts the idempotency key on the endpoint, and documents it and its errors.</summary>

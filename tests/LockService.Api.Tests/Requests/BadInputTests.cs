@@ -286,7 +286,6 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     }
 
     [Theory]
-    [InlineData("")]
     [InlineData("\"k")]
     [InlineData("long")]
     public async Task Malformed_idempotency_key_is_rejected(string key)

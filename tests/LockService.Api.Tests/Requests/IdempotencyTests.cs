@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LockService.Api.Requests;
 using Microsoft.Extensions.Primitives;
@@ -150,7 +151,23 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Key_on_a_read_is_ignored() => (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", ""))).Expect(200);
+    public async Task Key_on_a_read_is_ignored() =>
+        (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", "\""))).Expect(200);
+
+    [Fact]
+    public async Task Default_key_of_the_OpenAPI_document_is_empty_and_counts_as_none()
+    {
+        Answer document = await fixture.Caller.GetAsync("/openapi.json");
+        JsonNode parameter = document.Json["components"]!["parameters"]!
+            .AsObject()
+            .Single(shared => (string?)shared.Value!["name"] == "Idempotency-Key")
+            .Value!;
+
+        Assert.Equal("", (string?)parameter["schema"]!["default"]);
+        Assert.Matches(IdempotencyKey.Pattern, "");
+        Assert.Equal(1, (await PostAsync(_counter, "", "{}")).Expect(200).Number("value"));
+        Assert.Equal(2, (await PostAsync(_counter, "", "{}")).Expect(200).Number("value"));
+    }
 
     [Theory]
     [InlineData("k", "k")]
@@ -160,7 +177,6 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     [InlineData("\"a b\"", "a b")]
     [InlineData("\"a\\\"b\\\\\"", "a\"b\\")]
     [InlineData("a\"b", "a\"b")]
-    [InlineData("", null)]
     [InlineData("\"\"", null)]
     [InlineData("\"", null)]
     [InlineData("\"k", null)]

@@ -37,6 +37,10 @@ public sealed class ClientTests(GeneratedClients clients) : IClassFixture<Genera
         Assert.Equal(ExpectedOutput, await clients.UseAsync(GeneratedClients.GenerateKiotaTypeScriptAsync()));
 
     [Fact]
+    [Trait("Category", "Long")]
+    public Task Postman_collection_works() => clients.UsePostmanAsync();
+
+    [Fact]
     public async Task OpenApi_TypeScript_client_works() =>
         Assert.Equal(ExpectedOutput, await clients.UseAsync(GeneratedClients.GenerateOpenApiTypeScriptAsync()));
 }

@@ -43,6 +43,13 @@ public sealed class GeneratedClients : IAsyncLifetime
         return await Tool.RunAsync(command[0], command[1], _service.Address.ToString().TrimEnd('/'), $"{Guid.NewGuid():n}");
     }
 
+    /// <summary>Imports the OpenAPI document with Postman's converter, and runs the collection with newman.</summary>
+    internal async Task UsePostmanAsync()
+    {
+        await Tool.RunAsync("npm", "install", "--prefix", "Postman", "--ignore-scripts", "--no-audit");
+        await Tool.RunAsync("node", "Postman/program.js", _service.Address.ToString().TrimEnd('/'), s_contract);
+    }
+
     internal static async Task<string[]> GenerateNSwagAsync()
     {
         await Tool.RunDotnetToolAsync(
