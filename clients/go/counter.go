@@ -22,11 +22,11 @@ func (c *Client) Counters(ctx context.Context, prefix string) ([]CounterState, e
 
 // IncrementOptions configures [Counter.Increment].
 type IncrementOptions struct {
-	// Min and Max are optional inclusive bounds for the result.
+	// Min and Max are optional inclusive bounds for the result. Min limits only decreases, and Max only increases.
 	Min, Max *int64
 	// Initial is the value of a counter that does not exist yet.
 	Initial int64
-	// TTL makes the counter expire after this time, up to 400 days. It applies only if this call creates the counter.
+	// TTL makes the counter expire after this time, up to 400 days. It applies only if the counter has no TTL yet.
 	TTL time.Duration
 }
 

@@ -14,13 +14,13 @@ export type IncrementResult = Omit<Schemas["IncrementReply"], "value" | "previou
 export interface IncrementOptions {
   /** The amount to add, which may be negative. Default: 1. */
   by?: Int64 | undefined;
-  /** If the result would be lower, the call fails with the code `counter-out-of-range`. */
+  /** If a decrease would end lower, the call fails with the code `counter-out-of-range`. */
   min?: Int64;
-  /** If the result would be higher, the call fails with the code `counter-out-of-range`. */
+  /** If an increase would end higher, the call fails with the code `counter-out-of-range`. */
   max?: Int64;
   /** The value of a counter that does not exist yet. Default: 0. */
   initial?: Int64;
-  /** If this call creates the counter, the time after which it is deleted: 1 ms to 400 days. An existing counter keeps its expiry. */
+  /** The time after which the counter expires, unless it already has a TTL: 1 ms to 400 days. */
   ttlMs?: number;
 }
 

@@ -60,8 +60,8 @@ internal static class CounterEndpoints
     /// <summary>Increment a counter</summary>
     /// <remarks>
     /// Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers
-    /// from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with
-    /// `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the
+    /// from `previous + 1` to `value`. An increase above `max`, a decrease below `min` or an overflow of 64 bits fails with
+    /// `counter-out-of-range`, and the counter is unchanged. If the counter has no TTL yet, `ttlMs` makes it expire, and the
     /// first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
     /// </remarks>
     private static async Task<Results<Ok<IncrementReply>, CounterOutOfRange>> IncrementAsync(

@@ -6,7 +6,7 @@ namespace LockService.Contracts.Counters;
 public static class CounterErrorCodes
 {
     /// <summary>
-    /// 409. The increment would take the counter outside `min` and `max` or overflow 64 bits, or a read did not find the value in the
+    /// 409. The increment would raise the counter above `max`, lower it below `min` or overflow 64 bits, or a read did not find the value in the
     /// requested range. The counter is unchanged. The body is a <see cref="CounterOutOfRangeProblem"/>.
     /// </summary>
     public const string OutOfRange = "counter-out-of-range";

@@ -16,10 +16,10 @@ public sealed record IncrementRequest : IValidatableObject
     [DefaultValue(1L)]
     public long By { get; set; } = 1;
 
-    /// <summary>The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.</summary>
+    /// <summary>The lowest result of a decrease. It never limits an increase. If omitted, the minimum of a signed 64-bit integer.</summary>
     public long Min { get; set; } = long.MinValue;
 
-    /// <summary>The highest allowed result. If omitted, the maximum of a signed 64-bit integer.</summary>
+    /// <summary>The highest result of an increase. It never limits a decrease. If omitted, the maximum of a signed 64-bit integer.</summary>
     public long Max { get; set; } = long.MaxValue;
 
     /// <summary>The value to start from if the counter does not exist yet.</summary>
@@ -27,8 +27,8 @@ public sealed record IncrementRequest : IValidatableObject
     public long Initial { get; set; }
 
     /// <summary>
-    /// The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later
-    /// increments do not postpone the expiry. If omitted, a new counter never expires.
+    /// The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later
+    /// increments do not postpone the expiry. If omitted, the increment sets no TTL.
     /// </summary>
     [Range(1, MaxTtlMs)]
     public long? TtlMs { get; set; }

@@ -10,7 +10,7 @@ public sealed record SetCounterRequest
     public long? Value { get; set; }
 
     /// <summary>
-    /// The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.
+    /// The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter has no TTL.
     /// </summary>
     [Range(1, IncrementRequest.MaxTtlMs)]
     public long? TtlMs { get; set; }

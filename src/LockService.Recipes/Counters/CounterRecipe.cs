@@ -280,16 +280,16 @@ public sealed record IncrementOptions
     /// <summary>The amount to add, which may be negative or zero. Default 1, with the full 64-bit range.</summary>
     public long By { get; init; } = 1;
 
-    /// <summary>The lowest allowed result, at most <see cref="Max"/>. The default allows the full 64-bit range.</summary>
+    /// <summary>The lowest result of a decrease, at most <see cref="Max"/>. The default allows the full 64-bit range.</summary>
     public long Min { get; init; } = long.MinValue;
 
-    /// <summary>The highest allowed result, at least <see cref="Min"/>. The default allows the full 64-bit range.</summary>
+    /// <summary>The highest result of an increase, at least <see cref="Min"/>. The default allows the full 64-bit range.</summary>
     public long Max { get; init; } = long.MaxValue;
 
     /// <summary>The starting value if the counter does not exist. Default 0, with the full 64-bit range.</summary>
     public long Initial { get; init; }
 
-    /// <summary>The time after which the counter expires, if this increment creates it. Default never, range 1 ms to 400 days.</summary>
+    /// <summary>The time after which the counter expires, unless it already has a TTL. Default never, range 1 ms to 400 days.</summary>
     public TimeSpan? Ttl { get; init; }
 
     /// <summary>The idempotency key. Default none.</summary>
@@ -298,15 +298,15 @@ public sealed record IncrementOptions
     /// <summary>Decides the increment at the time <paramref name="now"/> on the shared clock.</summary>
     internal Decision<StoredCounter?, CounterOutcome> ApplyTo(DocumentNode<StoredCounter?> counter, long now)
     {
-        StoredCounter before = counter.Content ?? StoredCounter.New(Initial, Ttl, now);
-        Int128 sum = (Int128)before.Value + By;
-        if (sum < Min || sum > Max)
+        long before = counter.Content?.Value ?? Initial;
+        Int128 sum = (Int128)before + By;
+        if ((By < 0 && sum < Min) || (By > 0 && sum > Max))
         {
-            return new(false, counter.Content, new CounterOutcome(before.Value, before.Value, counter.Content?.ExpiresIn(now)));
+            return new(false, counter.Content, new CounterOutcome(before, before, counter.Content?.ExpiresIn(now)));
         }
 
-        StoredCounter after = before with { Value = (long)sum };
-        return new(true, after, new CounterOutcome(after.Value, before.Value, after.ExpiresIn(now)));
+        StoredCounter after = counter.Content?.ExpiresAt is { } end ? new((long)sum, end) : StoredCounter.New((long)sum, Ttl, now);
+        return new(true, after, new CounterOutcome(after.Value, before, after.ExpiresIn(now)));
     }
 }
 

@@ -147,6 +147,24 @@ public class CounterEndpointTests(ServiceFixture fixture)
         Assert.Equal(4, (await fixture.Caller.GetAsync(_counter)).Number("value"));
     }
 
+    [Theory]
+    [InlineData(8, -1, 7)]
+    [InlineData(8, 0, 8)]
+    [InlineData(8, 1, null)]
+    [InlineData(8, -9, null)]
+    [InlineData(-3, 1, -2)]
+    [InlineData(-3, 0, -3)]
+    [InlineData(-3, -1, null)]
+    [InlineData(-3, 9, null)]
+    public async Task Max_limits_only_increases_and_min_only_decreases(int start, int by, int? result)
+    {
+        (await PutAsync($$"""{"value":{{start}}}""")).Expect(200);
+
+        Answer answer = await IncrementAsync($$"""{"by":{{by}},"min":0,"max":5}""");
+
+        Assert.Equal(result ?? start, answer.Expect(result is null ? 409 : 200).Number("value"));
+    }
+
     [Fact]
     public async Task Counter_reaches_both_64_bit_limits_without_overflowing()
     {

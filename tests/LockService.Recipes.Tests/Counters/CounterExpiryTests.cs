@@ -36,14 +36,27 @@ public sealed class CounterExpiryTests
         });
 
     [Fact]
-    public Task Increment_neither_adds_nor_removes_the_TTL_of_an_existing_counter() =>
+    public Task Quota_that_was_reset_without_a_TTL_expires_after_the_next_increment() =>
         Scenario.RunAsync(async site =>
         {
             CounterRecipe counters = site.Start().Counters;
-            await counters.IncrementAsync("lasting", new IncrementOptions(), default);
+            IncrementOptions quota = s_expiring with { Max = 1 };
+            await counters.IncrementAsync("c", quota, default);
+            await counters.SetAsync("c", 0, StateCondition.None, null, default);
+
+            Assert.Equal(new IncrementResult(1, 0, true, s_ttl), await counters.IncrementAsync("c", quota, default));
+            await site.PassAsync(s_ttl + s_margin);
+
+            Assert.True((await counters.IncrementAsync("c", quota, default)).InRange);
+        });
+
+    [Fact]
+    public Task Increment_without_a_TTL_keeps_that_of_the_counter() =>
+        Scenario.RunAsync(async site =>
+        {
+            CounterRecipe counters = site.Start().Counters;
             await counters.IncrementAsync("expiring", s_expiring, default);
 
-            Assert.Null((await counters.IncrementAsync("lasting", s_expiring, default)).ExpiresIn);
             Assert.NotNull((await counters.IncrementAsync("expiring", new IncrementOptions(), default)).ExpiresIn);
         });
 

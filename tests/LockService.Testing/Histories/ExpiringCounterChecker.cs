@@ -3,7 +3,8 @@ namespace LockService.Testing.Histories;
 /// <summary>Checks the history of one counter that expires and is created again many times.</summary>
 /// <remarks>
 /// Every increment adds 1 and sends an <c>initial</c> of its own: its <see cref="ExpiringCounterCall.Id"/> times <see cref="Stride"/>. So
-/// each value names the increment that created its incarnation, and thereby that incarnation's TTL. The checked properties:
+/// each value names the increment that created its incarnation. The first increment with a TTL sets the incarnation's expiry.
+/// The checked properties:
 /// <list type="bullet">
 /// <item>An incarnation is created by an increment that was not rejected, and that returns its first value.</item>
 /// <item>Within an incarnation, no two increments return the same value, and values never decrease.</item>
@@ -36,7 +37,7 @@ public static class ExpiringCounterChecker
         {
             ExpiringCounterCall? creator = calls.FirstOrDefault(call => call.Id == seen.Key);
             if (
-                creator is not { Ttl: { } ttl, Outcome: not CallOutcome.Rejected }
+                creator is not { Ttl: not null, Outcome: not CallOutcome.Rejected }
                 || (creator.Outcome == CallOutcome.Done && creator.Value != (seen.Key * Stride) + 1)
             )
             {
@@ -49,9 +50,18 @@ public static class ExpiringCounterChecker
             // The incarnation was created between these two times, and was still there at the third.
             (TimeSpan earliest, TimeSpan latest) = (creator.Invoked, seen.Min(call => call.Completed));
             TimeSpan lastSeen = seen.Max(call => call.Invoked);
+
+            // If the creator sent no TTL, an increment with an unknown outcome may have set one before the first that is known to.
+            ExpiringCounterCall? first = SendsTtl(creator) ? creator : seen.Where(SendsTtl).MinBy(call => call.Value);
+            (TimeSpan Sent, TimeSpan Ttl)[] possible =
+            [
+                .. calls
+                    .Where(call => call == first || (first != creator && call.Outcome == CallOutcome.Unknown && SendsTtl(call)))
+                    .Select(call => (call.Invoked, call.Ttl!.Value)),
+            ];
             foreach (ExpiringCounterCall after in done.Where(call => call.Invoked > latest && call.Value / Stride != seen.Key))
             {
-                if (after.Completed < earliest + ttl - tolerance(ttl))
+                if (possible.All(expiry => after.Completed < expiry.Sent + expiry.Ttl - tolerance(expiry.Ttl)))
                 {
                     violations.Add($"The incarnation of {creator} ended early: {after}.");
                 }
@@ -63,8 +73,14 @@ public static class ExpiringCounterChecker
                 }
             }
 
+            if (first is null)
+            {
+                continue;
+            }
+
+            TimeSpan latestEnd = (first == creator ? latest : first.Completed) + possible.Max(expiry => expiry.Ttl + tolerance(expiry.Ttl));
             violations.AddRange(
-                seen.Where(call => call.Invoked > latest + ttl + tolerance(ttl) && !hadFault(earliest, call.Completed))
+                seen.Where(call => call.Invoked > latestEnd && !hadFault(earliest, call.Completed))
                     .Select(call => $"The incarnation of {creator} outlived its TTL: {call}.")
             );
         }
@@ -75,6 +91,8 @@ public static class ExpiringCounterChecker
             new Dictionary<string, double> { ["calls"] = done.Length, ["incarnations"] = incarnations.Count }
         );
     }
+
+    private static bool SendsTtl(ExpiringCounterCall call) => call.Ttl > TimeSpan.Zero;
 
     private static IEnumerable<string> OrderViolations(ExpiringCounterCall[] incarnation) =>
         from first in incarnation
@@ -87,7 +105,7 @@ public static class ExpiringCounterChecker
 
 /// <summary>An increment or a read of a counter that expires.</summary>
 /// <param name="Id">A unique positive number.</param>
-/// <param name="Ttl">The TTL that an increment sent; null for a read.</param>
+/// <param name="Ttl">The TTL that an increment sent, or <see cref="Timeout.InfiniteTimeSpan"/> if it sent none; null for a read.</param>
 /// <param name="Invoked">When the first attempt was sent.</param>
 /// <param name="Completed">When the last response arrived, or the client gave up.</param>
 /// <param name="Outcome">Whether the call took effect, according to its response.</param>

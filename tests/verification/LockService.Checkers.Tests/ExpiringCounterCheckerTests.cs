@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.Checkers.Tests;
 
-/// <summary>Every increment has a TTL of 100 ms, and every call takes 5 ms.</summary>
+/// <summary>An increment has a TTL of 100 ms by default, and every call takes 5 ms.</summary>
 public sealed class ExpiringCounterCheckerTests
 {
     private static readonly ExpiringCounterCall s_first = Increment(1, at: 0, 1_000_001);
@@ -26,6 +26,19 @@ public sealed class ExpiringCounterCheckerTests
 
         Reported("outlived", calls);
         Assert.Empty(ExpiringCounterChecker.Check(calls, _ => TimeSpan.Zero, (_, _) => true).Violations);
+    }
+
+    [Fact]
+    public void Counter_without_a_TTL_gets_that_of_the_first_increment_that_sends_one()
+    {
+        ExpiringCounterCall lasting = s_first with { Ttl = Timeout.InfiniteTimeSpan };
+        ExpiringCounterCall second = Increment(2, at: 500, 1_000_002);
+
+        Assert.Empty(Check(lasting, second, Read(3, at: 590, 1_000_002), Read(4, at: 610, null)));
+        Assert.Empty(Check(lasting, second with { Outcome = CallOutcome.Unknown, Value = null }, Read(3, at: 610, null)));
+        Reported("ended early", lasting, Read(2, at: 500, null));
+        Reported("ended early", lasting, second, Read(3, at: 550, null));
+        Reported("outlived", lasting, second, Increment(3, at: 590, 1_000_003), Read(4, at: 610, 1_000_003));
     }
 
     [Fact]

@@ -39,7 +39,8 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
     {
         for (int i = 0; i < turns; i++)
         {
-            await CallAsync(_random.Next(2) == 0 ? null : _client.Between(1, 2_000));
+            TimeSpan ttl = _random.Next(4) == 0 ? Timeout.InfiniteTimeSpan : _client.Between(1, 2_000);
+            await CallAsync(_random.Next(2) == 0 ? null : ttl);
             await (_random.Next(10) == 0 ? ReclaimAsync() : _client.PauseAsync(0, 400));
         }
     }
@@ -63,7 +64,7 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
                 var options = new IncrementOptions
                 {
                     Initial = id * ExpiringCounterChecker.Stride,
-                    Ttl = ttl,
+                    Ttl = ttl == Timeout.InfiniteTimeSpan ? null : ttl,
                     Key = key,
                 };
                 return (await counters.IncrementAsync(Name, options, aborted)).Value;

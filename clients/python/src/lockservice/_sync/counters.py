@@ -28,8 +28,8 @@ class Counter(Resource):
     ) -> int:
         """Adds ``by``, which may be negative, exactly once and returns the new value.
 
-        A new counter starts at ``initial``, or 0, and is deleted after ``ttl`` (at most 400 days). An existing counter
-        keeps its expiry. Raises ``CounterOutOfRange`` if the result would be below ``min`` or above ``max``.
+        A new counter starts at ``initial``, or 0. A counter that has no TTL yet expires after ``ttl`` (at most 400
+        days). Raises ``CounterOutOfRange`` if a decrease would end below ``min``, or an increase above ``max``.
         """
         body = fields(by=by, min=min, max=max, initial=initial) | duration_fields(ttl=ttl)
         return int((self._post("increment", body))["value"])

@@ -23,7 +23,7 @@ public final class Counter extends Resource {
         this.fields = fields;
     }
 
-    /** Sets inclusive bounds for the result of an increment. */
+    /** Sets inclusive bounds for increments: {@code min} limits only decreases, and {@code max} only increases. */
     public Counter withBounds(long min, long max) {
         return new Counter(client, name(), fields.with("min", min).with("max", max));
     }
@@ -34,7 +34,7 @@ public final class Counter extends Resource {
     }
 
     /**
-     * Makes the counter expire after this time, from 1 ms to 400 days. An increment sets the TTL only if it creates the counter.
+     * Makes the counter expire after this time, from 1 ms to 400 days. An increment sets the TTL only if the counter has none.
      * {@link #set} and {@link #setIf} replace the TTL, so they remove it if the handle has none.
      */
     public Counter withTtl(Duration ttl) {
