@@ -51,7 +51,7 @@ public sealed class LoadShedderTests
         await using InProcessService service = await StartAsync("", Timeout.InfiniteTimeSpan);
         await service.ReadyAsync();
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
-        (await service.Caller.PostAsync("/v1/rate-limits/a/take", """{"limit":1,"windowMs":500000}""")).Expect(200);
+        (await service.Caller.PostAsync("/v1/rate-limits/a/take", """{"limit":1,"windowMs":90000}""")).Expect(200);
         FairLimiter limiter = service.Services.GetRequiredService<LoadShedder>().Limiter;
         await OccupyAsync(service, LoadShedder.Slots - 1);
         using TcpClient upload = await SendAsync(service, "POST /v1/locks/b/acquire", "{", missingBytes: 1);
@@ -59,7 +59,7 @@ public sealed class LoadShedderTests
         [
             ("POST /v1/locks/a/acquire", """{"waitMs":600000}"""),
             ("POST /v1/queues/a/dequeue", """{"waitMs":600000}"""),
-            ("POST /v1/rate-limits/a/take", """{"limit":1,"windowMs":500000,"waitMs":600000}"""),
+            ("POST /v1/rate-limits/a/take", """{"limit":1,"windowMs":90000,"waitMs":100000}"""),
             ("GET /v1/counters/a?atLeast=5&waitMs=600000", ""),
             ("GET /v1/elections/a?waitMs=600000", ""),
             ("GET /v1/groups/a?members=5&waitMs=600000", ""),

@@ -18,6 +18,9 @@ public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
     /// <summary>The longest window, 31 days, in milliseconds.</summary>
     public const long MaxWindowMs = 2_678_400_000;
 
+    /// <summary>The longest wait, in milliseconds. A take is charged before it waits, so its idempotency record must outlast the wait.</summary>
+    public const long MaxWaitMs = 100_000;
+
     /// <summary>The number of tokens to take; 0 only reads the state.</summary>
     [Range(0, MaxLimit), DefaultValue(1L)]
     public long Cost { get; set; } = 1;
@@ -37,7 +40,7 @@ public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
     public long? Burst { get; set; }
 
     /// <summary>How long to wait for the tokens, in milliseconds; 0 rejects at once. Waiters are served in arrival order.</summary>
-    [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
+    [Range(0, MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
     /// <inheritdoc/>

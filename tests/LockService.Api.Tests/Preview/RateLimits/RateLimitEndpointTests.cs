@@ -110,10 +110,10 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Refund_serves_a_waiter_and_is_applied_once_per_idempotency_key()
     {
-        (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
-        Task<Answer> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":300000,"waitMs":600000}""");
+        (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Expect(200);
+        Task<Answer> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":80000,"waitMs":100000}""");
         await Eventually.TrueAsync("the request is waiting", async () =>
-            (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
+            (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Number("retryAfterMs") > 80_000
         );
 
         for (int i = 0; i < 2; i++)
@@ -144,16 +144,16 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Reset_serves_a_waiter_at_once()
     {
-        (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
-        Task<Answer> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":300000,"waitMs":600000}""");
+        (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Expect(200);
+        Task<Answer> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":80000,"waitMs":100000}""");
         await Eventually.TrueAsync("the request is waiting", async () =>
-            (await TakeAsync("""{"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
+            (await TakeAsync("""{"limit":10,"windowMs":80000}""")).Number("retryAfterMs") > 80_000
         );
 
         (await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/rate-limits/{_name}?reason=known", null)).Expect(204);
 
         (await waiting).Expect(200);
-        (await TakeAsync("""{"limit":10,"windowMs":300000}""")).ExpectProblem(429, "rate-limited");
+        (await TakeAsync("""{"limit":10,"windowMs":80000}""")).ExpectProblem(429, "rate-limited");
     }
 
     [Theory]
@@ -164,7 +164,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limit":10,"windowMs":1000,"cost":11}""", "cost")]
     [InlineData("""{"limit":10,"windowMs":1000,"burst":2,"cost":3}""", "cost")]
     [InlineData("""{"limit":10,"windowMs":1000,"cost":-1}""", "cost")]
-    [InlineData("""{"limit":10,"windowMs":1000,"waitMs":600001}""", "waitMs")]
+    [InlineData("""{"limit":10,"windowMs":1000,"waitMs":100001}""", "waitMs")]
     [InlineData("""{"limit":10,"windowMs":1000,"name":"x"}""", "name")]
     public async Task Invalid_request_is_rejected_and_takes_nothing(string body, string member)
     {
