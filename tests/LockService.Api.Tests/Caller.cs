@@ -50,11 +50,25 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
         bool isStream = response.Content.Headers.ContentType?.MediaType == "text/event-stream";
         return new Answer(
             response.StatusCode,
-            isStream ? "" : await response.Content.ReadAsStringAsync(),
+            isStream ? "" : await ReadBodyAsync(response),
             response
                 .Headers.Concat(response.Content.Headers)
                 .ToDictionary(header => header.Key, header => string.Join(", ", header.Value), StringComparer.OrdinalIgnoreCase)
         );
+    }
+
+    /// <summary>Asserts and removes the final newline of a JSON response. Only a configuration value, which is sent as stored, has none.</summary>
+    private static async Task<string> ReadBodyAsync(HttpResponseMessage response)
+    {
+        string body = await response.Content.ReadAsStringAsync();
+        bool isJson = response.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json";
+        if (!isJson || body.Length == 0 || response.Headers.Contains("X-Config-Version"))
+        {
+            return body;
+        }
+
+        Assert.EndsWith("}\n", body, StringComparison.Ordinal);
+        return body[..^1];
     }
 
     /// <summary>Builds a URI that is sent verbatim, without resolving dot segments or decoding escapes.</summary>

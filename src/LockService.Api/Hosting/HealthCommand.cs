@@ -28,7 +28,7 @@ internal static class HealthCommand
             if (answer.StatusCode != HttpStatusCode.OK)
             {
                 throw new StartupException([
-                    $"{address}/readyz returned {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}",
+                    $"{address}/readyz returned {(int)answer.StatusCode}: {(await answer.Content.ReadAsStringAsync()).TrimEnd()}",
                 ]);
             }
         }

@@ -64,7 +64,7 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
             Index = Index,
             RetryAfterMs = RetryAfter is { } wait ? (long)Math.Ceiling(wait.TotalMilliseconds) : null,
         };
-        return JsonSerializer.SerializeToUtf8Bytes(problem, ContractJson.Options.GetTypeInfo(problem.GetType()));
+        return [.. JsonSerializer.SerializeToUtf8Bytes(problem, ContractJson.Options.GetTypeInfo(problem.GetType())), (byte)'\n'];
     }
 
     /// <summary>

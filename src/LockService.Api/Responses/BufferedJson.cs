@@ -29,14 +29,14 @@ internal sealed class BufferedJson(int status, byte[] body) : IResult
         return From(result);
     }
 
-    /// <summary>Serializes a result that has a value, and returns any other result unchanged.</summary>
+    /// <summary>Serializes a result that has a value, with a final newline for terminals. Returns any other result unchanged.</summary>
     internal static IResult From(IResult result) =>
         result switch
         {
             INestedHttpResult union => From(union.Result),
             IValueHttpResult { Value: { } value } and IStatusCodeHttpResult { StatusCode: { } code } => new BufferedJson(
                 code,
-                JsonSerializer.SerializeToUtf8Bytes(value, ContractJson.Options.GetTypeInfo(value.GetType()))
+                [.. JsonSerializer.SerializeToUtf8Bytes(value, ContractJson.Options.GetTypeInfo(value.GetType())), (byte)'\n']
             ),
             _ => result,
         };

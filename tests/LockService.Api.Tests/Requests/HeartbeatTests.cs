@@ -22,7 +22,7 @@ public sealed class HeartbeatTests
         Caller caller = service.Caller;
         string lease = (await caller.PostAsync("/v1/locks/a/acquire", LongWait)).Expect(200).Text("leaseId");
         (await caller.PostAsync("/v1/locks/b/acquire", LongWait)).Expect(200);
-        const string take = """{"limit":1,"windowMs":100000,"waitMs":120000}""";
+        const string take = """{"limit":1,"windowMs":90000,"waitMs":100000}""";
         (await caller.PostAsync("/v1/rate-limits/r/take", take)).Expect(200);
         Task<Answer> plain = caller.PostAsync("/v1/locks/b/acquire", LongWait);
 
@@ -35,7 +35,8 @@ public sealed class HeartbeatTests
         );
 
         (await caller.PostAsync("/v1/locks/a/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
-        Assert.Equal("a", (await EnclosedAsync(bodies[0])).Expect(200).Text("name"));
+        Answer grant = (await EnclosedAsync(bodies[0])).Expect(200);
+        Assert.Equal(("a", '\n'), (grant.Text("name"), grant.Body[^1]));
 
         (await caller.PostAsync("/v1/rate-limits/r/give-back", """{"cost":1}""")).Expect(204);
         Assert.Contains("ratelimit-policy", (await EnclosedAsync(bodies[1])).Expect(200).Headers);

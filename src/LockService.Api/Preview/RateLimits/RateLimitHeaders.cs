@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using LockService.Api.Requests;
+using LockService.Api.Responses;
 using LockService.Recipes.Preview.RateLimits;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -45,7 +46,7 @@ internal sealed class WithRateLimitHeaders<TResult>(TResult result, TakeResult t
     public Task ExecuteAsync(HttpContext httpContext)
     {
         RateLimitHeaders.Set(httpContext.Response, taken, options);
-        return result.ExecuteAsync(httpContext);
+        return BufferedJson.From(result).ExecuteAsync(httpContext);
     }
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => TResult.PopulateMetadata(method, builder);
