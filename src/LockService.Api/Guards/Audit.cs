@@ -108,13 +108,13 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
         }
 
         // After a disconnect, a 500 or a 504, the change may have been applied. All other errors changed nothing.
-        return
-            status
-                is < 400
-                    or StatusCodes.Status499ClientClosedRequest
-                    or StatusCodes.Status500InternalServerError
-                    or StatusCodes.Status504GatewayTimeout
-            ? AuditCategory.Change
-            : null;
+        // A disconnect is also the ordinary end of a wait, which a retrying waiter repeats every few seconds.
+        return status switch
+        {
+            < 400 or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout => AuditCategory.Change,
+            StatusCodes.Status499ClientClosedRequest when context.GetEndpoint()!.Metadata.GetMetadata<MayWait>() is null =>
+                AuditCategory.Change,
+            _ => null,
+        };
     }
 }

@@ -86,6 +86,27 @@ public sealed class AuditTests
         Assert.DoesNotContain(lease[..20], string.Join('\n', service.AuditTail()), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Waiter_that_disconnects_is_not_logged()
+    {
+        await using InProcessService service = await InProcessService.StartAsync();
+        using var http = new HttpClient { BaseAddress = service.Address };
+        Task WaitersAsync(int count) =>
+            Eventually.TrueAsync($"{count} clients wait", async () =>
+                (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == count
+            );
+        (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
+        Task<Answer> waiting = new Caller(http).PostAsync("/v1/locks/a/acquire", """{"waitMs":600000}""");
+        await WaitersAsync(1);
+
+        http.CancelPendingRequests();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => waiting);
+        await WaitersAsync(0);
+        (await service.Caller.SendAsync(HttpMethod.Delete, "/v1/locks/a", null)).Expect(204);
+
+        Assert.Equal([200, 204], (await LinesAsync(service, 2)).Select(line => (int)line["Status"]!).Order());
+    }
+
     private static async Task<IReadOnlyList<JsonObject>> LinesAsync(TestService service, int count)
     {
         await Eventually.TrueAsync("all requests are in the audit log", () => service.AuditedRequests().Count >= count);
