@@ -13,6 +13,8 @@
 #    5 s  The latest time for the heartbeat, because curl gives up after 5 s.
 #   20 s  15 s without another heartbeat: the watchdog sends SIGTERM to the job's process group.
 #   25 s  The watchdog sends SIGKILL.
+#
+# These timers may stop while a laptop sleeps, so the job can continue after the lease has expired.
 set -u
 
 if [ $# -lt 2 ]; then
@@ -41,7 +43,8 @@ shift
 launcher='
   stop_job() { kill -s TERM 0; sleep 5; kill -s KILL 0; }
   # USR1 cancels the timer. It cannot be cancelled once it has begun to stop the job.
-  timer() { trap exit USR1; sleep 15; trap "" USR1; stop_job; }
+  # URG reports the timeout to the script. Other programs ignore that signal, should one have reused the process id.
+  timer() { trap exit USR1; sleep 15; trap "" USR1; kill -s URG "$PPID"; stop_job; }
   watchdog() {
     timer &
     while read -r heartbeat <&4; do
@@ -59,11 +62,16 @@ call() {
     | curl -sS --fail-with-body --max-time "$2" --config - -H 'Content-Type: application/json' -d "$3" "$url/$1" 3>&-
 }
 
-lease_is_lost() {
+response_has() {
   case $response in
-    *'"lease-lost"'*) return 0 ;;
+    *"\"$1\""*) return 0 ;;
     *) return 1 ;;
   esac
+}
+
+# curl also succeeds on a proxy's redirect or login page, so look for the lease in the response.
+call_for_lease() {
+  response=$(call "$@") && response_has leaseId
 }
 
 give_up() {
@@ -74,20 +82,23 @@ give_up() {
 # Runs on every exit. The lock is released only after the job's whole process group has been killed.
 finish() {
   status=$?
-  trap '' HUP INT TERM
+  trap '' HUP INT TERM URG
   exec 3>&-
   # A signal can arrive after the job has started, but before its process id was saved.
   set +u
   job=${job:-$!}
   if [ -n "$job" ]; then
-    wait "$job"
-    status=$?
+    wait "$job" || status=$?
     kill -s KILL -- "-$job" 2> /dev/null
   fi
   # SIGKILL, because a child that bash has only just forked would handle SIGTERM by running this function as well.
   [ -z "$timer" ] || { kill -s KILL "$timer" && wait "$timer"; } 2> /dev/null
   [ -z "$directory" ] || rm -rf "$directory"
-  response=$(call release 5 "$lease") || lease_is_lost || echo "Could not release the lock. Its lease expires within 30 s." >&2
+  response=$(call release 5 "$lease") || response_has lease-lost || echo "Could not release the lock. Its lease expires within 30 s." >&2
+  if [ -n "$job" ] && { [ -n "$lost" ] || response_has lease-lost; }; then
+    echo "The lease is lost. The job may not have finished under the lock." >&2
+    status=124
+  fi
   exit "$status"
 }
 
@@ -96,18 +107,19 @@ pause() {
   sleep "$1" > /dev/null 2>&1 3>&- &
   timer=$!
   while kill -0 "$timer" 2> /dev/null; do
-    kill -0 "$job" 2> /dev/null || exit
+    kill -0 "$job" 2> /dev/null || exit 0
     sleep 0.2
   done
   wait "$timer"
   timer=''
 }
 
-response=$(call acquire 70 "{\"owner\":\"$(uname -n)\",\"ttlMs\":30000,\"waitMs\":60000}") || give_up
+call_for_lease acquire 70 "{\"owner\":\"$(uname -n)\",\"ttlMs\":30000,\"waitMs\":60000}" || give_up
 lease="{$(printf %s "$response" | grep -o '"leaseId":"[^"]*"')}"
-job='' timer='' directory=''
+job='' timer='' directory='' lost=''
 trap finish EXIT
 trap 'exit 1' HUP INT PIPE TERM
+trap 'lost=1' URG
 
 # The heartbeat pipe: 3 is our end and 4 the watchdog's. Opening 3 for reading as well keeps the open call from blocking.
 directory=$(mktemp -d) && mkfifo "$directory/heartbeats" || exit 73
@@ -117,7 +129,7 @@ rm -r "$directory"
 directory=''
 
 # The lock was granted at an unknown moment during the wait. Renew once to get a known start of the lease.
-response=$(call renew 5 "$lease") || give_up
+call_for_lease renew 5 "$lease" || give_up
 
 exec_in_new_group sh -c "$launcher" hold-lock "$@" < /dev/null 3>&- &
 job=$!
@@ -125,11 +137,11 @@ exec 4<&-
 
 pause 10
 while :; do
-  if response=$(call renew 5 "$lease"); then
+  if call_for_lease renew 5 "$lease"; then
     echo >&3
     pause 10
-  elif lease_is_lost; then
-    echo "The lock was lost. Stopping the job." >&2
+  elif response_has lease-lost; then
+    lost=1
     exit
   else
     pause 1

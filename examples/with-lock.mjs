@@ -1,8 +1,9 @@
 // Holds a lock while a job runs, with plain HTTP. Needs only Node.js 20 or later.
 //
-//   node with-lock.mjs LOCK STEPS
+//   node with-lock.mjs LOCK STEPS [WAIT_SECONDS]
 //
 // Set LOCKSERVICE_URL to the service's address, and LOCKSERVICE_KEY if it requires an API key.
+// The lease's clock may stop while a laptop sleeps, so check() can pass after the lease has expired.
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -26,11 +27,16 @@ class LeaseLost extends Error {}
 const now = () => performance.now();
 const sleepUntil = (time, signal) => sleep(Math.max(0, time - now()), undefined, { signal });
 
-async function attempt(url, request, timeoutMs) {
+async function attempt(url, request, field, timeoutMs) {
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-  const response = await fetch(url, { ...request, signal });
+  const response = await fetch(url, { ...request, signal, redirect: "manual" });
   const text = await response.text();
-  if (response.ok) return JSON.parse(text || "{}");
+  if (field === null && response.status === 204) return null;
+  if (response.ok) {
+    const result = JSON.parse(text);
+    if (result?.[field] !== undefined) return result;
+    throw new Error("The response is not from the service.");
+  }
 
   // Only the service's own 4xx is final. An error without a code comes from a proxy.
   const isProblem = response.headers.get("Content-Type")?.startsWith("application/problem+json");
@@ -41,8 +47,11 @@ async function attempt(url, request, timeoutMs) {
   throw new Error(`HTTP status ${response.status}`);
 }
 
-/** Retries until the deadline. Returns the response, and when its attempt was sent. */
-async function post(path, body, deadline) {
+/**
+ * Retries until the deadline. Returns the response, and when its attempt was sent.
+ * A proxy's page can have the status 200 too, so the response must have `field` (null for a 204).
+ */
+async function post(path, body, field, deadline) {
   // One random key for all attempts: the request is applied once, and keeps its queue position.
   const headers = { "Content-Type": "application/json", "Idempotency-Key": crypto.randomUUID() };
   if (API_KEY) headers.Authorization = `Bearer ${API_KEY}`;
@@ -50,11 +59,13 @@ async function post(path, body, deadline) {
 
   let failure;
   for (let sent = now(); sent < deadline; sent = now()) {
+    // A retry would restart waitMs. End the wait before the deadline, to get its result.
+    headers.Prefer = `wait=${Math.max(0, Math.ceil((deadline - ATTEMPT_TIMEOUT_MS - sent) / 1000))}`;
     try {
       const timeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, deadline - sent);
-      return { response: await attempt(BASE_URL + path, request, timeoutMs), sent };
+      return { response: await attempt(BASE_URL + path, request, field, timeoutMs), sent };
     } catch (error) {
-      if (error instanceof Rejected) throw error;
+      if (error instanceof Rejected) throw Object.assign(error, { isRetry: failure !== undefined });
       failure = error;
     }
     // Attempts start 1 to 2 s apart, so an attempt that timed out is retried at once.
@@ -85,10 +96,17 @@ class Lease {
     }
   }
 
+  /** Returns false if the lease had already ended, for example because it was revoked. */
   async release() {
     this.#ended.abort();
-    // A retry of a release that was applied gets 410. If the release fails, the lease expires.
-    await post(`${this.#path}/release`, this.#body, this.#start + TTL_MS).catch(() => {});
+    try {
+      await post(`${this.#path}/release`, this.#body, null, this.#start + TTL_MS);
+      return true;
+    } catch (error) {
+      // A retry gets lease-lost also if an earlier attempt released the lease. After any other
+      // failure, the lease expires.
+      return error.code !== "lease-lost" || error.isRetry;
+    }
   }
 
   #deadline() {
@@ -99,7 +117,7 @@ class Lease {
   async #keepRenewing() {
     while (true) {
       await sleepUntil(this.#start + TTL_MS / 3, this.#ended.signal);
-      const { sent } = await post(`${this.#path}/renew`, this.#body, this.#deadline());
+      const { sent } = await post(`${this.#path}/renew`, this.#body, "leaseId", this.#deadline());
       this.#start = sent;
     }
   }
@@ -107,29 +125,33 @@ class Lease {
 
 /**
  * Waits about `waitMs` (at most 600,000) for the lock, and holds it while `job` runs.
- * If the lock stays held, this throws the rejection, or a timeout if the wait needed several attempts.
+ * If the lock stays held, this throws Rejected with the code "lock-held".
  */
 async function withLock(name, job, waitMs = 60_000) {
   const path = `/v1/locks/${encodeURIComponent(name)}`;
   const body = { owner: hostname(), ttlMs: TTL_MS, waitMs };
   const deadline = now() + waitMs + ATTEMPT_TIMEOUT_MS;
-  const { response, sent } = await post(`${path}/acquire`, body, deadline);
+  const { response, sent } = await post(`${path}/acquire`, body, "leaseId", deadline);
   const lease = new Lease(path, response, sent);
+  let result, wasHeld;
   try {
-    const result = await job(lease);
+    result = await job(lease);
     lease.check(); // The last step may have outlasted the lease.
-    return result;
   } finally {
-    await lease.release();
+    wasHeld = await lease.release();
   }
+  if (!wasHeld) throw new LeaseLost("The lease is lost.");
+  return result;
 }
 
 // Replace this with your job. Send lease.fencingToken with its writes. The job must not block the
 // event loop for seconds, because the renewals run on it.
-await withLock(process.argv[2], async (lease) => {
+async function job(lease) {
   for (let step = 1; step <= Number(process.argv[3]); step++) {
     lease.check();
     console.log(`Step ${step} with fencing token ${lease.fencingToken}`);
     await sleep(1000);
   }
-});
+}
+
+await withLock(process.argv[2], job, Number(process.argv[4] ?? 60) * 1000);

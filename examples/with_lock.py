@@ -1,11 +1,13 @@
 """Holds a lock while a job runs, with plain HTTP. Needs only Python 3.10 or later.
 
-    python3 with_lock.py LOCK STEPS
+    python3 with_lock.py LOCK STEPS [WAIT_SECONDS]
 
 Set LOCKSERVICE_URL to the service's address, and LOCKSERVICE_KEY if it requires an API key.
+The lease's clock may stop while a laptop sleeps, so check() can pass after the lease has expired.
 """
 
 import json
+import math
 import os
 import random
 import socket
@@ -13,11 +15,11 @@ import sys
 import threading
 import time
 import uuid
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from http.client import HTTPException
 from urllib.error import HTTPError
 from urllib.parse import quote
-from urllib.request import Request, urlopen
+from urllib.request import HTTPRedirectHandler, Request, build_opener
 
 URL = os.environ.get("LOCKSERVICE_URL", "http://localhost:8080").rstrip("/")
 API_KEY = os.environ.get("LOCKSERVICE_KEY")
@@ -31,16 +33,27 @@ class Rejected(Exception):
     def __init__(self, problem):
         super().__init__(f"{problem['code']}: {problem.get('detail')}")
         self.code = problem["code"]
+        self.is_retry = False
 
 
 class LeaseLost(Exception):
     """Another client may hold the lock now."""
 
 
-def attempt(request, timeout):
+class NoRedirects(HTTPRedirectHandler):
+    def redirect_request(self, *_):
+        return None
+
+
+def attempt(request, field, timeout):
     try:
-        with urlopen(request, timeout=timeout) as response:
-            return json.loads(response.read() or "{}")
+        with build_opener(NoRedirects).open(request, timeout=timeout) as response:
+            if field is None and response.status == 204:
+                return None
+            result = json.load(response)
+            if isinstance(result, dict) and field in result:
+                return result
+            raise ValueError("The response is not from the service.")
     except HTTPError as error:
         # Only the service's own 4xx is final. An error without a code comes from a proxy.
         is_problem = error.headers.get_content_type() == "application/problem+json"
@@ -51,8 +64,11 @@ def attempt(request, timeout):
         raise
 
 
-def post(path, body, deadline):
-    """Retries until the deadline. Returns the response, and when its attempt was sent."""
+def post(path, body, field, deadline):
+    """Retries until the deadline. Returns the response, and when its attempt was sent.
+
+    A proxy's page can have the status 200 too, so the response must have `field` (None for a 204).
+    """
     # One random key for all attempts: the request is applied once, and keeps its queue position.
     headers = {"Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
     if API_KEY:
@@ -61,8 +77,13 @@ def post(path, body, deadline):
 
     failure = None
     while (sent := time.monotonic()) < deadline:
+        # A retry would restart waitMs. End the wait before the deadline, to get its result.
+        request.add_header("Prefer", f"wait={max(0, math.ceil(deadline - ATTEMPT_TIMEOUT - sent))}")
         try:
-            return attempt(request, min(ATTEMPT_TIMEOUT, deadline - sent)), sent
+            return attempt(request, field, min(ATTEMPT_TIMEOUT, deadline - sent)), sent
+        except Rejected as error:
+            error.is_retry = failure is not None
+            raise
         except (OSError, HTTPException, ValueError) as error:
             failure = error
         # Attempts start 1 to 2 s apart, so an attempt that timed out is retried at once.
@@ -86,10 +107,16 @@ class Lease:
             raise LeaseLost("The lease is lost.")
 
     def release(self):
+        """Returns False if the lease had already ended, for example because it was revoked."""
         self._ended.set()
-        # A retry of a release that was applied gets 410. If the release fails, the lease expires.
-        with suppress(Rejected, TimeoutError):
-            post(f"{self._path}/release", self._body, self._start + TTL)
+        try:
+            post(f"{self._path}/release", self._body, None, self._start + TTL)
+        except Rejected as error:
+            # A retry gets lease-lost also if an earlier attempt released the lease.
+            return error.code != "lease-lost" or error.is_retry
+        except TimeoutError:
+            pass  # The lease expires.
+        return True
 
     def _deadline(self):
         # The last fifth of the TTL is the time for a step that has passed its check to finish.
@@ -98,7 +125,7 @@ class Lease:
     def _keep_renewing(self):
         try:
             while not self._ended.wait(self._start + TTL / 3 - time.monotonic()):
-                _, self._start = post(f"{self._path}/renew", self._body, self._deadline())
+                _, self._start = post(f"{self._path}/renew", self._body, "leaseId", self._deadline())
         except (Rejected, TimeoutError):
             self._ended.set()
 
@@ -107,22 +134,25 @@ class Lease:
 def lock(name, wait=60):
     """Waits about `wait` seconds (at most 600) for the lock, and holds it during the block.
 
-    If the lock stays held, this raises Rejected, or TimeoutError if the wait needed several attempts.
+    If the lock stays held, this raises Rejected with the code "lock-held".
     """
     path = f"/v1/locks/{quote(name, safe='')}"
     body = {"owner": socket.gethostname(), "ttlMs": TTL * 1000, "waitMs": round(wait * 1000)}
-    grant, sent = post(f"{path}/acquire", body, time.monotonic() + wait + ATTEMPT_TIMEOUT)
+    deadline = time.monotonic() + wait + ATTEMPT_TIMEOUT
+    grant, sent = post(f"{path}/acquire", body, "leaseId", deadline)
     lease = Lease(path, grant, sent)
     try:
         yield lease
         lease.check()  # The last step may have outlasted the lease.
     finally:
-        lease.release()
+        was_held = lease.release()
+    if not was_held:
+        raise LeaseLost("The lease is lost.")
 
 
 if __name__ == "__main__":
     # Replace this with your job. Send lease.fencing_token with its writes.
-    with lock(sys.argv[1]) as lease:
+    with lock(sys.argv[1], int(sys.argv[3]) if len(sys.argv) > 3 else 60) as lease:
         for step in range(1, int(sys.argv[2]) + 1):
             lease.check()
             print(f"Step {step} with fencing token {lease.fencing_token}", flush=True)

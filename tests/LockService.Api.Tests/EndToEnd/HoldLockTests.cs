@@ -9,6 +9,8 @@ namespace LockService.Api.Tests.EndToEnd;
 [Trait("Category", "Integration")]
 public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
 {
+    private const string ExitWithZeroOnSigterm = "trap 'exit 0' TERM; ";
+
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-examples-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -18,6 +20,8 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
     {
         IReadOnlyList<HoldLockProgram> programs = await HoldLockProgram.BuildAllAsync(_directory);
         using var link = new Link(Cluster.One.Address.Port);
+        using var diverted = new Link(Cluster.One.Address.Port);
+        await using LoginProxy proxy = await LoginProxy.StartAsync();
         var cutOff = new List<HeldJob>();
         var suspendedJobs = new List<HeldJob>();
         var takeovers = new List<Task>();
@@ -30,16 +34,20 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
                 await EndsWithTheJobAsync(program);
                 await EndsTheJobWhenToldToEndAsync(program);
                 await EndsTheJobWhenKilledAsync(program);
+                await FailsIfTheLeaseWasRevokedAsync(program);
                 // These jobs ignore SIGTERM, so only SIGKILL stops them.
                 HeldJob suspended = await StartAsync(program, "suspended", Cluster.One.Address, "trap '' TERM; ");
                 suspendedJobs.Add(suspended);
                 await suspended.SignalAsync("STOP");
                 takeovers.Add(HasGoneWhileSuspendedAsync(suspended));
                 cutOff.Add(await StartAsync(program, "cut-off", new Uri($"http://127.0.0.1:{link.Port}"), "trap '' TERM; "));
+
+                cutOff.Add(await StartAsync(program, "redirected", new Uri($"http://127.0.0.1:{diverted.Port}"), ExitWithZeroOnSigterm));
             }
 
             await Task.WhenAll(cutOff.Select(job => RenewedAsync(job.Lock)));
             link.Stall();
+            diverted.Retarget(proxy.Port);
             await Task.WhenAll([.. cutOff.Select(HasGoneBeforeTheNextHolderAsync), .. takeovers]);
         }
         finally
@@ -67,9 +75,17 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
         await ExpectReleasedAsync(job);
     }
 
+    private async Task FailsIfTheLeaseWasRevokedAsync(HoldLockProgram program)
+    {
+        string revoke = $"curl -fs -X DELETE $LOCKSERVICE_URL/v1/locks/{program.Language}-revoked";
+        using HeldJob job = HeldJob.Start(program, _directory, "revoked", Cluster.One.Address, revoke);
+
+        Assert.Equal(124, await job.ExitedAsync());
+    }
+
     private async Task EndsTheJobWhenToldToEndAsync(HoldLockProgram program)
     {
-        using HeldJob job = await StartAsync(program, "told", Cluster.One.Address);
+        using HeldJob job = await StartAsync(program, "told", Cluster.One.Address, ExitWithZeroOnSigterm);
 
         await job.SignalAsync("TERM");
 
@@ -110,7 +126,7 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
         (await Caller.PostAsync($"/v1/locks/{job.Lock}/acquire", """{"waitMs":120000}""")).Expect(200);
 
         Assert.True(job.HasGone, $"{job.Lock}: the job was still running when the next client acquired the lock");
-        Assert.NotEqual(0, await job.ExitedAsync());
+        Assert.Equal(124, await job.ExitedAsync());
     }
 
     private async Task HasGoneWhileSuspendedAsync(HeldJob job)

@@ -80,20 +80,85 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
         });
 
     [Fact]
-    public Task Holder_that_is_cut_off_stops_before_the_next_client_gets_the_lock() =>
+    public async Task Holder_that_is_cut_off_or_reaches_only_a_proxy_stops_before_the_next_client_gets_the_lock()
+    {
+        await using LoginProxy proxy = await LoginProxy.StartAsync();
+
+        await Task.WhenAll(StopsAsync("stalled", link => link.Stall()), StopsAsync("redirected", Divert), StopsAsync("answered", Divert));
+
+        void Divert(Link link)
+        {
+            link.Retarget(proxy.Port);
+            link.Cut();
+        }
+
+        Task StopsAsync(string scenario, Action<Link> fault) =>
+            ForEachLanguageAsync(async language =>
+            {
+                using var balancer = new Link(Cluster.One.Address.Port);
+                using var job = new Job(language, balancer, EndlessSteps, language.Lock + scenario);
+                await job.StartedAsync();
+
+                fault(balancer);
+                (await Caller.PostAsync($"{language.LockPath}{scenario}/acquire", """{"waitMs":90000}""")).Expect(200);
+                int stepsAtHandover = job.Tokens.Count;
+
+                await job.FailedAsync("The lease is lost.");
+                Assert.Equal(stepsAtHandover, job.Tokens.Count);
+            });
+    }
+
+    [Fact]
+    public Task Job_that_finishes_before_its_first_renewal_fails_if_its_lease_was_revoked() =>
         ForEachLanguageAsync(async language =>
         {
             using var balancer = new Link(Cluster.One.Address.Port);
-            using var job = new Job(language, balancer, EndlessSteps);
-            await job.StartedAsync();
+            balancer.Stall(ProxyDirections.ToClient);
+            using var job = new Job(language, balancer, steps: 1);
+            await Eventually.TrueAsync(
+                "the grant is sent",
+                () => Cluster.One.AuditTail().Any(line => line.Contains(language.File, StringComparison.Ordinal)),
+                s_deadline
+            );
 
-            balancer.Stall();
-            (await Caller.PostAsync($"{language.LockPath}/acquire", """{"waitMs":90000}""")).Expect(200);
-            int stepsAtHandover = job.Tokens.Count;
+            (await Caller.SendAsync(HttpMethod.Delete, language.LockPath, null)).Expect(204);
+            balancer.Resume();
 
             await job.FailedAsync("The lease is lost.");
-            Assert.Equal(stepsAtHandover, job.Tokens.Count);
         });
+
+    /// <summary>Also covers the guide's curl command, whose every retry would start the wait again.</summary>
+    [Fact]
+    public Task Wait_of_more_than_10s_ends_with_the_rejection_that_names_the_holder()
+    {
+        const int Seconds = 12;
+        const string Holder = """{"owner":"ann","ttlMs":600000}""";
+        return Task.WhenAll(ForEachLanguageAsync(ExampleAsync), CurlAsync());
+
+        async Task ExampleAsync(Language language)
+        {
+            (await Caller.PostAsync($"{language.LockPath}/acquire", Holder)).Expect(200);
+            using var balancer = new Link(Cluster.One.Address.Port);
+            using var job = new Job(language, balancer, steps: 1, waitSeconds: Seconds);
+
+            await job.FailedAsync("is held by 'ann'");
+        }
+
+        async Task CurlAsync()
+        {
+            (await Caller.PostAsync("/v1/locks/standby/acquire", Holder)).Expect(200);
+            string command = DocumentSection
+                .Read("docs/guides/errors-and-retries.md")
+                .First()
+                .Examples[0]
+                .Command.Replace("localhost:8080", Cluster.One.Address.Authority, StringComparison.Ordinal)
+                .Replace("600000", $"{Seconds * 1000}", StringComparison.Ordinal);
+            string script = $"""directory=$(mktemp -d); cd "$directory"; trap 'cat lease.json >&2; rm -r "$directory"' EXIT; {command}""";
+            using var job = new Job(new ProcessStartInfo("sh", ["-c", script]));
+
+            await job.FailedAsync("is held by 'ann'");
+        }
+    }
 
     [Fact]
     public Task Not_found_from_a_proxy_is_retried() =>
@@ -142,17 +207,21 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
         private readonly Process _process;
         private readonly Task<string> _errors;
 
-        internal Job(Language language, Link balancer, int steps, string? name = null)
+        internal Job(Language language, Link balancer, int steps, string? name = null, int waitSeconds = 60)
+            : this(
+                new ProcessStartInfo(
+                    language.Interpreter,
+                    [Repository.File($"examples/{language.File}"), name ?? language.Lock, $"{steps}", $"{waitSeconds}"]
+                )
+                {
+                    Environment = { ["LOCKSERVICE_URL"] = $"http://127.0.0.1:{balancer.Port}", ["no_proxy"] = "*" },
+                }
+            ) { }
+
+        internal Job(ProcessStartInfo start)
         {
-            var start = new ProcessStartInfo(
-                language.Interpreter,
-                [Repository.File($"examples/{language.File}"), name ?? language.Lock, $"{steps}"]
-            )
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                Environment = { ["LOCKSERVICE_URL"] = $"http://127.0.0.1:{balancer.Port}", ["no_proxy"] = "*" },
-            };
+            start.RedirectStandardOutput = true;
+            start.RedirectStandardError = true;
             _process = Process.Start(start)!;
             _errors = _process.StandardError.ReadToEndAsync();
             _process.OutputDataReceived += (_, line) =>
@@ -187,7 +256,7 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
 
         public void Dispose()
         {
-            _process.Kill();
+            _process.Kill(entireProcessTree: true);
             _process.Dispose();
         }
 
