@@ -8,7 +8,7 @@ using Microsoft.OpenApi;
 
 namespace LockService.Api.Leases;
 
-/// <summary>The lease id in the path. A malformed id within the length limit is looked up like any other, and is reported as lost.</summary>
+/// <summary>The lease id in the path.</summary>
 internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParameterMetadataProvider
 {
     internal const string Parameter = LoggedPath.Secret;

@@ -4,6 +4,7 @@ using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
+using LockService.Recipes.Leases;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -79,8 +80,8 @@ internal static class CommandBody
 
         AccessCheck.Require(context, resources);
 
-        // A storage service verifies the ids that its own clients present, so for verify a foreign id is an ordinary "not valid".
-        if (body is not VerifyRequest)
+        // A storage service verifies the ids that its own clients present, so for verify another resource's lease is just "not valid".
+        if (body is not VerifyRequest { LeaseId: { } verified } || LeasedResource.Of(verified) is null)
         {
             IdMixUps.Reject(context, resources.Leases);
         }

@@ -5,10 +5,11 @@ using LockService.Recipes.Queues;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Rejects an id whose form shows that it was sent to the wrong place, such as the lease id of one lock sent to another.</summary>
+/// <summary>Rejects a text that cannot be a lease id, and an id in the wrong place, such as that of one lock sent to another.</summary>
 /// <remarks>
 /// Without this check the lookup would fail with <c>lease-lost</c>, and the client would search for an expiry that never happened. The check
-/// reads nothing from the store, so it does not reveal whether a lease exists. The errors never contain the id, which is a secret.
+/// reads nothing from the store, so it does not reveal whether a lease exists. The errors quote only a text that is too short
+/// to contain the secret of a lease.
 /// </remarks>
 internal static class IdMixUps
 {
@@ -50,7 +51,10 @@ internal static class IdMixUps
             return "is a messageId, not a lease id. Send the leaseId that the dequeue returned with the message.";
         }
 
-        return lease.Id.All(char.IsAsciiDigit) ? "is a number, such as a fencing token, not a lease id. Send the grant's leaseId." : null;
+        string value = lease.Id.Length <= 16 ? $"'{lease.Id}'" : $"a text of {lease.Id.Length} characters";
+        return lease.Id.All(char.IsAsciiDigit)
+            ? "is a number, such as a fencing token, not a lease id. Send the grant's leaseId."
+            : $"is {value}, which is not a lease id. Send the leaseId exactly as the service returned it.";
     }
 
     /// <summary>Says where the lease was sent, if the endpoint serves another resource than the lease's; otherwise null.</summary>

@@ -113,8 +113,8 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("a%2Fb")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.report")]
     [InlineData("%20")]
-    public async Task Unknown_lease_id_returns_lease_lost(string lease) =>
-        (await fixture.Caller.GetAsync($"/v1/leases/{lease}")).ExpectProblem(410, "lease-lost");
+    public async Task Malformed_lease_id_is_a_bad_request(string lease) =>
+        (await fixture.Caller.GetAsync($"/v1/leases/{lease}")).ExpectProblem(400, "invalid-request");
 
     [Theory]
     [InlineData("a%0Ab")]
@@ -164,7 +164,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
             (again.Text("leaseId"), again.Number("fencingToken"), again.Text("owner"), again.Number("ttlMs"))
         );
         (await AcquireAsync($$"""{"leaseId":"{{lease}}","mode":"shared"}""")).ExpectProblem(400, "invalid-request").ExpectErrors("mode");
-        (await AcquireAsync("""{"leaseId":"x"}""")).ExpectProblem(410, "lease-lost");
+        (await AcquireAsync($$"""{"leaseId":"{{UnknownLeases.For(Lock)}}"}""")).ExpectProblem(410, "lease-lost");
         (await fixture.Caller.PostAsync($"{Lock}/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
         (await AcquireAsync($$"""{"leaseId":"{{lease}}"}""")).ExpectProblem(410, "lease-lost");
     }
@@ -213,7 +213,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     public async Task Batch_renew_and_release_return_the_documented_fields()
     {
         string[] leases = [(await AcquireAsync()).Text("leaseId"), (await fixture.Caller.PostAsync($"{Lock}.2/acquire")).Text("leaseId")];
-        string ids = $"""["{leases[0]}","x","{leases[1]}"]""";
+        string ids = $"""["{leases[0]}","{UnknownLeases.OfLock}","{leases[1]}"]""";
 
         Answer renewed = await fixture.Caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":{{ids}},"ttlMs":45000}""");
         Answer released = await fixture.Caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":{{ids}}}""", ("Idempotency-Key", _name));
@@ -223,8 +223,8 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         JsonObject[] items = [.. renewed.Json["renewed"]!.AsArray().Select(item => item!.AsObject())];
         Assert.All(items, item => Assert.Equal(["leaseId", "ttlMs", "expiresAt"], item.Select(member => member.Key)));
         Assert.Equal([(leases[0], 45_000), (leases[1], 45_000)], items.Select(item => ((string)item["leaseId"]!, (long)item["ttlMs"]!)));
-        Assert.Equal("""["x"]""", renewed.Json["lost"]!.ToJsonString());
-        Assert.Equal("""{"released":2,"lost":["x"]}""", released.Expect(200).Body);
+        Assert.Equal($"""["{UnknownLeases.OfLock}"]""", renewed.Json["lost"]!.ToJsonString());
+        Assert.Equal($$"""{"released":2,"lost":["{{UnknownLeases.OfLock}}"]}""", released.Expect(200).Body);
         Assert.Equal($$"""{"released":0,"lost":{{ids}}}""", again.Expect(200).Body);
     }
 

@@ -184,12 +184,12 @@ public class LockEndpointTests(ServiceFixture fixture)
     [InlineData("..")]
     [InlineData("\u00e9\u00e9")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAA.other")]
-    public async Task Unknown_lease_id_returns_lease_lost(string lease)
+    public async Task Malformed_lease_id_is_a_bad_request(string lease)
     {
         (await AcquireAsync()).Expect(200);
 
-        (await RenewAsync(lease)).ExpectProblem(410, "lease-lost");
-        (await ReleaseAsync(lease)).ExpectProblem(410, "lease-lost");
+        (await RenewAsync(lease)).ExpectProblem(400, "invalid-request");
+        (await ReleaseAsync(lease)).ExpectProblem(400, "invalid-request");
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
         {
             string? body = operation["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString();
 
-            Answer answer = await fixture.Caller.SendAsync(new HttpMethod(method), Instantiate(path, operation), body);
+            Answer answer = await SendExampleAsync(method, Instantiate(path, operation), body);
 
             Assert.True(
                 operation["responses"]!.AsObject().ContainsKey($"{(int)answer.Status}") && (int)answer.Status < 500,
@@ -202,7 +202,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
 
                 // A second load of the same value would wait for the first.
                 string route = path.Replace("/once/{name}", $"/once/null-{nulls}", StringComparison.Ordinal);
-                Answer answer = await fixture.Caller.SendAsync(new HttpMethod(method), Instantiate(route, operation), body.ToJsonString());
+                Answer answer = await SendExampleAsync(method, Instantiate(route, operation), body.ToJsonString());
 
                 Assert.True((int)answer.Status is not 400 and < 500, $"{method} {path} with {body.ToJsonString()} returned {answer}");
                 nulls++;
@@ -395,6 +395,31 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     [Fact]
     public async Task The_document_is_OpenAPI_3_1() =>
         Assert.StartsWith("3.1.", (string)(await DocumentAsync())["openapi"]!, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Every_example_with_a_placeholder_for_its_lease_id_is_a_bad_request_that_quotes_it()
+    {
+        int rejected = 0;
+        foreach ((string method, string route, JsonObject operation) in await OperationsAsync())
+        {
+            string path = Instantiate(route, operation);
+            string? body = operation["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString();
+            if ($"{path}{body}".Contains(Examples.LeasePlaceholder, StringComparison.Ordinal))
+            {
+                Answer answer = (await fixture.Caller.SendAsync(new HttpMethod(method), path, body)).ExpectProblem(400, "invalid-request");
+                Assert.Contains($"is '{Examples.LeasePlaceholder}'", answer.Text("detail"), StringComparison.Ordinal);
+                rejected++;
+            }
+        }
+
+        Assert.True(rejected >= 20, $"only {rejected} examples have a lease id");
+    }
+
+    private Task<Answer> SendExampleAsync(string method, string path, string? body)
+    {
+        string? WithLease(string? text) => text?.Replace(Examples.LeasePlaceholder, UnknownLeases.For(path), StringComparison.Ordinal);
+        return fixture.Caller.SendAsync(new HttpMethod(method), WithLease(path)!, WithLease(body));
+    }
 
     private static string Instantiate(string path, JsonObject operation) =>
         (operation["parameters"] as JsonArray ?? [])

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Queues;
@@ -52,8 +53,8 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         (await RemoveAsync(next, "?force=true&reason=it+hangs")).Expect(204);
 
         Assert.Equal(
-            $$"""{"acked":0,"lost":["{{lease}}","x"]}""",
-            (await PostAsync("ack", $$"""{"leaseIds":["{{lease}}","x"]}""")).Expect(200).Body
+            $$"""{"acked":0,"lost":["{{lease}}","{{UnknownLeases.OfMessage}}"]}""",
+            (await PostAsync("ack", $$"""{"leaseIds":["{{lease}}","{{UnknownLeases.OfMessage}}"]}""")).Expect(200).Body
         );
         (await RemoveAsync(next)).ExpectProblem(404, "message-not-found");
         (await fixture.Caller.GetAsync($"{_queue}/messages/{next}")).ExpectProblem(404, "message-not-found");

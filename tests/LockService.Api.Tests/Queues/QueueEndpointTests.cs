@@ -131,16 +131,16 @@ public class QueueEndpointTests(ServiceFixture fixture)
         await EnqueueAsync("""{"body":1}""");
         string lease = (string)Assert.Single(await DequeueAsync())["leaseId"]!;
 
-        Answer acked = await AckAsync("never-was", lease, lease);
+        Answer acked = await AckAsync(UnknownLeases.OfMessage, lease, lease);
 
-        Assert.Equal("""{"acked":1,"lost":["never-was"]}""", acked.Expect(200).Body);
+        Assert.Equal($$"""{"acked":1,"lost":["{{UnknownLeases.OfMessage}}"]}""", acked.Expect(200).Body);
     }
 
     [Theory]
     [InlineData("x")]
     [InlineData("../../locks/a")]
     [InlineData("\u00e9")]
-    public async Task Unknown_lease_id_returns_lease_lost(string lease) => (await AckAsync(lease)).ExpectProblem(410, "lease-lost");
+    public async Task Malformed_lease_id_is_a_bad_request(string lease) => (await AckAsync(lease)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> EnqueueAsync(string json) => fixture.Caller.PostAsync($"{_queue}/enqueue", json);
 

@@ -96,8 +96,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             (await PostAsync("nack", $$"""{"leaseIds":["{{leased[0]["leaseId"]}}"],"delayMs":0}""")).Expect(200).Body
         );
         Assert.Equal(
-            """{"nacked":1,"lost":["x"]}""",
-            (await PostAsync("nack", $$"""{"leaseIds":["{{leased[1]["leaseId"]}}","x"],"delayMs":60000}""")).Expect(200).Body
+            $$"""{"nacked":1,"lost":["{{UnknownLeases.OfMessage}}"]}""",
+            (await PostAsync("nack", $$"""{"leaseIds":["{{leased[1]["leaseId"]}}","{{UnknownLeases.OfMessage}}"],"delayMs":60000}"""))
+                .Expect(200)
+                .Body
         );
 
         await StateIsAsync(ready: 1, delayed: 1);

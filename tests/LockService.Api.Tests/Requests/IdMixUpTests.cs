@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
@@ -29,7 +30,12 @@ public sealed class IdMixUpTests(ServiceFixture fixture)
     [InlineData("lock", "GET queues/NAME/messages/ID", null, "messageId is a lease id")]
     [InlineData("token", "POST locks/NAME/renew", """{"leaseId":"ID"}""", "fencing token")]
     [InlineData("message", "POST queues/NAME/ack", """{"leaseIds":["ID"]}""", "leaseIds[0] is a messageId")]
-    [InlineData("message", "POST queues/NAME/nack", """{"leaseIds":["x","ID"]}""", "leaseIds[1] is a messageId")]
+    [InlineData(
+        "message",
+        "POST queues/NAME/nack",
+        $$"""{"leaseIds":["{{UnknownLeases.OfMessage}}","ID"]}""",
+        "leaseIds[1] is a messageId"
+    )]
     [InlineData("message", "POST queues/NAME/extend", """{"leaseIds":["ID"]}""", "is a messageId")]
     [InlineData(
         "message",
@@ -48,6 +54,22 @@ public sealed class IdMixUpTests(ServiceFixture fixture)
         "if[0].lease is the lease of a queue message"
     )]
     [InlineData("delivery", "DELETE queues/NAME/messages/ID", null, "messageId is a lease id")]
+    [InlineData("truncated", "POST locks/NAME/acquire", """{"leaseId":"ID"}""", "is a text of 23 characters")]
+    [InlineData("truncated", "POST locks/NAME/verify", """{"leaseId":"ID"}""", "is a text of 23 characters")]
+    [InlineData("truncated", "PUT config/NAME?leaseId=ID", "1", "is a text of 23 characters")]
+    [InlineData(
+        "truncated",
+        "POST transactions",
+        """{"if":[{"lease":"ID"}],"then":[{"read":{"counter":"NAME"}}]}""",
+        "is a text of 23 characters"
+    )]
+    [InlineData("truncated", "POST transactions", """{"then":[{"release":{"leaseId":"ID"}}]}""", "is a text of 23 characters")]
+    [InlineData(
+        "truncated",
+        "POST transactions",
+        """{"then":[{"ack":{"queue":"NAME","leaseIds":["ID"]}}]}""",
+        "is a text of 23 characters"
+    )]
     public async Task Misplaced_id_is_rejected_with_what_it_is(string kind, string request, string? body, string expected)
     {
         string id = await CreateAsync(kind);
@@ -78,6 +100,11 @@ public sealed class IdMixUpTests(ServiceFixture fixture)
 
     private async Task<string> CreateAsync(string kind)
     {
+        if (kind == "truncated")
+        {
+            return (await CreateAsync("lock")).Split('.')[0];
+        }
+
         if (kind is "lock" or "token")
         {
             Answer grant = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire")).Expect(200);

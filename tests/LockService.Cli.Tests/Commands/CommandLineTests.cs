@@ -259,7 +259,7 @@ public sealed class CommandLineTests(ServiceFixture service)
         Assert.Equal(0, await ExitCodeAsync("lock", "renew", "manual", lease));
         Assert.Equal(0, await ExitCodeAsync("lock", "release", "manual", lease));
         Assert.Equal(124, await ExitCodeAsync("lock", "renew", "manual", lease));
-        Assert.Equal(124, await ExitCodeAsync("lock", "renew", "manual", $"-h{lease[2..]}"));
+        Assert.Equal(125, await ExitCodeAsync("lock", "release", "manual", "null"));
     }
 
     [Fact]

@@ -80,8 +80,8 @@ public sealed class ConformanceService : IAsyncLifetime
         ("/v1/queues/first/enqueue", """{"body":1}"""),
         ("/v1/queues/first/dequeue", "{}"),
         ("/v1/rate-limits/first/take", """{"limit":1,"windowMs":1000}"""),
-        ("/v1/leases/renew", """{"leaseIds":["first"]}"""),
-        ("/v1/leases/release", """{"leaseIds":["first"]}"""),
+        ("/v1/leases/renew", $$"""{"leaseIds":["{{UnknownLeases.OfLock}}"]}"""),
+        ("/v1/leases/release", $$"""{"leaseIds":["{{UnknownLeases.OfLock}}"]}"""),
     ];
 
     private readonly string _data = Directory.CreateTempSubdirectory("lockservice-conformance-").FullName;

@@ -1,3 +1,4 @@
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Preview.Transactions;
@@ -40,8 +41,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
 
     [Theory]
     [InlineData("""{ "increment": { "counter": "NAME", "max": 0 } }""", 409, "counter-out-of-range")]
-    [InlineData("""{ "release": { "leaseId": "none" } }""", 410, "lease-lost")]
-    [InlineData("""{ "ack": { "queue": "NAME", "leaseIds": ["none"] } }""", 410, "lease-lost")]
+    [InlineData($$"""{ "release": { "leaseId": "{{UnknownLeases.OfLock}}" } }""", 410, "lease-lost")]
+    [InlineData($$"""{ "ack": { "queue": "NAME", "leaseIds": ["{{UnknownLeases.OfMessage}}"] } }""", 410, "lease-lost")]
     [InlineData("""{ "deleteConfig": { "key": "NAME" } }""", 404, "not-found")]
     public async Task Failed_operation_returns_its_error_and_index_and_nothing_is_applied(string refused, int status, string code)
     {
@@ -52,6 +53,22 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         answer.ExpectProblem(status, code);
         Assert.Equal(1, answer.Number("index"));
         (await fixture.Caller.GetAsync($"/v1/counters/{_name}.first")).Expect(404);
+    }
+
+    [Fact]
+    public async Task Decrease_of_a_counter_above_max_succeeds_and_sets_its_missing_TTL()
+    {
+        Answer answer = await RunAsync(
+            $$"""
+            { "then": [{ "setCounter": { "counter": "{{_name}}", "value": 8 } },
+                { "increment": { "counter": "{{_name}}", "by": -1, "min": 0, "max": 5, "ttlMs": 600000 } }] }
+            """
+        );
+
+        answer.Expect(200);
+        Answer counter = (await fixture.Caller.GetAsync($"/v1/counters/{_name}")).Expect(200);
+        Assert.Equal(7, counter.Number("value"));
+        Assert.True(counter.Number("expiresInMs") > 0);
     }
 
     [Fact]
