@@ -183,7 +183,7 @@ paths:
       tags:
         - Counters
       summary: Increment a counter
-      description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.'
+      description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. An increase above `max`, a decrease below `min` or an overflow of 64 bits fails with `counter-out-of-range`, and the counter is unchanged. If the counter has no TTL yet, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.'
       operationId: incrementCounter
       parameters:
         - $ref: '#/components/parameters/name-in-counters'
@@ -985,6 +985,7 @@ paths:
               $ref: '#/components/schemas/SetCounterRequest'
             example:
               value: 42
+              ttlMs: null
         required: true
       responses:
         '200':
@@ -5408,13 +5409,13 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.'
+          description: 'The lowest result of a decrease. It never limits an increase. If omitted, the minimum of a signed 64-bit integer.'
           format: int64
         max:
           type:
             - 'null'
             - integer
-          description: 'The highest allowed result. If omitted, the maximum of a signed 64-bit integer.'
+          description: 'The highest result of an increase. It never limits a decrease. If omitted, the maximum of a signed 64-bit integer.'
           format: int64
         initial:
           type:
@@ -5428,7 +5429,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later increments do not postpone the expiry. If omitted, a new counter never expires.'
+          description: 'The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. If omitted, the increment sets no TTL.'
           format: int64
       additionalProperties: false
       description: A request to increment a counter. All fields are optional.
@@ -7189,7 +7190,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.'
+          description: 'The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter has no TTL.'
           format: int64
       additionalProperties: false
       description: A request to set a counter's value.
@@ -7366,7 +7367,7 @@ components:
           description: Makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
           format: int64
         waitMs:
-          maximum: 600000
+          maximum: 100000
           minimum: 0
           type:
             - 'null'
@@ -8445,10 +8446,11 @@ components:
     Idempotency-Key:
       name: Idempotency-Key
       in: header
-      description: 'A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.'
+      description: 'A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.'
       schema:
-        pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+        pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")?$'
         type: string
+        default: ''
     name-in-counters:
       name: name
       in: path

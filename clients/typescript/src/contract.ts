@@ -75,7 +75,7 @@ export interface paths {
         put?: never;
         /**
          * Increment a counter
-         * @description Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged. If the increment creates the counter, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
+         * @description Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. An increase above `max`, a decrease below `min` or an overflow of 64 bits fails with `counter-out-of-range`, and the counter is unchanged. If the counter has no TTL yet, `ttlMs` makes it expire, and the first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
          */
         post: operations["incrementCounter"];
         delete?: never;
@@ -2032,12 +2032,12 @@ export interface components {
             by?: null | number;
             /**
              * Format: int64
-             * @description The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.
+             * @description The lowest result of a decrease. It never limits an increase. If omitted, the minimum of a signed 64-bit integer.
              */
             min?: null | number;
             /**
              * Format: int64
-             * @description The highest allowed result. If omitted, the maximum of a signed 64-bit integer.
+             * @description The highest result of an increase. It never limits a decrease. If omitted, the maximum of a signed 64-bit integer.
              */
             max?: null | number;
             /**
@@ -2047,7 +2047,7 @@ export interface components {
             initial?: null | number;
             /**
              * Format: int64
-             * @description The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later increments do not postpone the expiry. If omitted, a new counter never expires.
+             * @description The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. If omitted, the increment sets no TTL.
              */
             ttlMs?: null | number;
         };
@@ -3107,7 +3107,7 @@ export interface components {
             value: number;
             /**
              * Format: int64
-             * @description The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.
+             * @description The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter has no TTL.
              */
             ttlMs?: null | number;
         };
@@ -3872,7 +3872,7 @@ export interface components {
          * @example report
          */
         "name-in-locks": string;
-        /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+        /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
         "Idempotency-Key": string;
         /**
          * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
@@ -3968,7 +3968,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4038,7 +4038,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4101,7 +4101,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4148,7 +4148,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4208,7 +4208,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4267,7 +4267,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4337,7 +4337,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4572,7 +4572,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -4711,7 +4711,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
@@ -4770,7 +4770,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
@@ -5066,7 +5066,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5082,7 +5082,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "value": 42
+                 *       "value": 42,
+                 *       "ttlMs": null
                  *     }
                  */
                 "application/json": components["schemas"]["SetCounterRequest"];
@@ -5133,7 +5134,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5309,7 +5310,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5390,7 +5391,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5429,7 +5430,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5488,7 +5489,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5549,7 +5550,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5612,7 +5613,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5852,7 +5853,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5898,7 +5899,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -5985,7 +5986,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6046,7 +6047,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6185,7 +6186,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6274,7 +6275,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6313,7 +6314,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6385,7 +6386,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6448,7 +6449,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6610,7 +6611,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6682,7 +6683,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6748,7 +6749,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6818,7 +6819,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -6925,7 +6926,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7066,7 +7067,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7136,7 +7137,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7205,7 +7206,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7253,7 +7254,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7401,7 +7402,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7608,7 +7609,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7703,7 +7704,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7801,7 +7802,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7925,7 +7926,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -7979,7 +7980,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8046,7 +8047,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8084,7 +8085,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8148,7 +8149,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8196,7 +8197,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8261,7 +8262,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8360,7 +8361,7 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
@@ -8451,7 +8452,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
