@@ -94,7 +94,11 @@ internal sealed partial class OutageLog(
         [LoggerMessage(18, LogLevel.Warning, "The outage has lasted {Seconds} s. {Cause}. Servers: {Servers}")]
         internal static partial void Continues(ILogger logger, long seconds, string cause, string servers);
 
-        [LoggerMessage(16, LogLevel.Information, "The outage ended after {Seconds} s, which count towards no TTL. Servers: {Servers}")]
+        [LoggerMessage(
+            16,
+            LogLevel.Information,
+            "The outage ended after {Seconds} s. This instance gives lease holders that much extra time to renew. Servers: {Servers}"
+        )]
         internal static partial void Ended(ILogger logger, long seconds, string servers);
     }
 }
