@@ -5,10 +5,16 @@
 # The API is at http://localhost:8080 and Swagger UI at http://localhost:8080/swagger.
 name: lockservice
 
+# By default, Docker keeps a container's log without a limit.
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 50m, max-file: "5" }
+
 x-zookeeper: &zookeeper
   # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
   image: zookeeper:3.9.4
   restart: unless-stopped
+  logging: *logging
   stop_grace_period: 20s
   # A stopped container's name no longer resolves. With the default DNS timeouts, that lookup can delay a leader election by 10 s.
   dns_opt: ["timeout:1", "attempts:1"]
@@ -48,6 +54,7 @@ services:
     # Build the image from this checkout instead of looking for it in a registry.
     pull_policy: build
     restart: unless-stopped
+    logging: *logging
     depends_on:
       zookeeper1: { condition: service_healthy }
       zookeeper2: { condition: service_healthy }

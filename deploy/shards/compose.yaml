@@ -5,10 +5,16 @@
 # The base URLs are http://localhost:8080/shard-a and http://localhost:8080/shard-b. See docs/operations/scaling.md.
 name: lockservice-shards
 
+# By default, Docker keeps a container's log without a limit.
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 50m, max-file: "5" }
+
 x-instance: &instance
   build:
     context: ../..
   restart: unless-stopped
+  logging: *logging
   # A graceful shutdown takes up to 10 s.
   stop_grace_period: 15s
   read_only: true
@@ -58,6 +64,7 @@ services:
   proxy:
     image: haproxy:3.2
     restart: unless-stopped
+    logging: *logging
     volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
     ports:
       # Reachable from this machine only.

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Middleware that decides which requests go into the <see cref="AuditLog"/>: changes, requests for a lease that had already ended, and
-/// requests rejected by authentication, authorization or a quota. Lease ids, API keys and bodies are never logged.
+/// Middleware that decides which requests go into the <see cref="AuditLog"/>: the history of leases, administrative changes, and requests
+/// rejected by authentication, authorization or a quota. Routine traffic is opt-in. Lease ids, API keys and bodies are never logged.
 /// </summary>
 internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, AuditTrail trail)
 {
@@ -32,7 +32,10 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
                 AuditedNames names in AuditedNames.Of(context, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
             )
             {
-                log.Write(category, EntryOf(context, problem, reply, names));
+                if (category != AuditCategory.Change || _options.AuditAllRequests || !IsRoutine(context, access!, names.Kind))
+                {
+                    log.Write(category, EntryOf(context, problem, reply, names));
+                }
             }
         }
 
@@ -74,15 +77,17 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
         };
 
     /// <summary>
-    /// Successful renewals would bury a lock's history, and a release is logged as the end of its lease. A batch release stays, because it
-    /// can also end the leases of group members, which have no such entry.
+    /// Whether a change to resources of this kind is neither administrative nor part of a lease's history. A release is routine, because
+    /// the end of its lease has an entry of its own. Group members have no such entry.
     /// </summary>
-    private static bool IsRoutine(HttpContext context) =>
+    private static bool IsRoutine(HttpContext context, RouteAccess access, string? kind) =>
         OperationOf(context) switch
         {
-            "renew" or "extend" => true,
-            "release" or "resign" => context.Request.RouteValues.ContainsKey(LoggedPath.Name),
-            _ => false,
+            "acquire" or "campaign" or "join" or "leave" or "redrive" => false,
+            "release" => kind != "groups",
+            _ => access.VerbOf(context.Request.Method) != Verb.Admin
+                && kind != "config"
+                && !(kind == "counters" && HttpMethods.IsPut(context.Request.Method)),
         };
 
     private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));
@@ -101,10 +106,9 @@ internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards,
         }
 
         string method = context.Request.Method;
-        bool isRoutine = status < 400 && IsRoutine(context);
-        if (isRoutine || access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
+        if (access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
         {
-            return _options.AuditReads && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
+            return _options.AuditAllRequests && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
         }
 
         // After a disconnect, a 500 or a 504, the change may have been applied. All other errors changed nothing.

@@ -9,6 +9,6 @@ internal enum AuditCategory
     /// <summary>A request that was rejected by authentication, authorization or a quota, or because its lease had ended.</summary>
     Rejection,
 
-    /// <summary>A read, or a successful request to renew or release.</summary>
+    /// <summary>A read.</summary>
     Read,
 }

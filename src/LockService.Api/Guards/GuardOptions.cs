@@ -33,8 +33,8 @@ internal sealed class GuardOptions : IValidatableObject
     [Range(1, 16_384)]
     public int AuditFileMegabytes { get; set; } = 100;
 
-    /// <summary>Whether reads, and successful requests to renew and release, are audited too. Default: false.</summary>
-    public bool AuditReads { get; set; }
+    /// <summary>Whether routine traffic, such as reads, renewals, increments and enqueues, is audited too. Default: false.</summary>
+    public bool AuditAllRequests { get; set; }
 
     internal string[] Hosts => Setting.Split(AllowedHosts);
 

@@ -91,7 +91,7 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
         (await Caller.PostAsync("/v1/queues/dying/nack", leases)).Expect(200);
         (await Caller.PostAsync("/v1/queues/dying/ack", leases)).Expect(410);
 
-        string[] history = [.. (await HistoryAsync("dying", 6)).Select(SentenceOf)];
+        string[] history = [.. (await HistoryAsync("dying", 3)).Select(SentenceOf)];
         Assert.Contains(
             $"The message {message["messageId"]} in the queue 'dying' became a dead letter when 'mailer' nacked it at delivery 1",
             history

@@ -9,7 +9,7 @@ namespace LockService.Api.Tests.Guards;
 public sealed class AuditTests
 {
     [Fact]
-    public async Task Changes_and_rejections_are_logged_without_secrets_and_reads_and_renewals_are_not()
+    public async Task Grants_administrative_changes_and_rejections_are_logged_without_secrets_and_routine_traffic_is_not()
     {
         // Without a file the audit log goes to standard output, where the default log level must not turn it off.
         await using StandaloneService service = await StandaloneService.StartAsync(["Logging__LogLevel__Default=Warning"], []);
@@ -21,6 +21,11 @@ public sealed class AuditTests
         (await caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await caller.PostAsync("/v1/counters/hits/increment")).Expect(200);
         (await caller.PostAsync("/v1/counters/hits/increment", """{"max":0}""")).Expect(409);
+        (await caller.PostAsync("/v1/queues/jobs/dequeue")).Expect(200);
+        (await caller.PostAsync("/v1/queues/jobs/enqueue", """{"body":1}""")).Expect(201);
+        JsonNode message = (await caller.PostAsync("/v1/queues/jobs/dequeue")).Expect(200).Json["messages"]![0]!;
+        (await caller.PostAsync("/v1/queues/jobs/ack", $$"""{"leaseIds":["{{message["leaseId"]}}"]}""")).Expect(200);
+        (await caller.SendAsync(HttpMethod.Put, "/v1/counters/hits", """{"value":7}""")).Expect(200);
         (await caller.PostAsync("/v1/locks/report/verify", """{"fencingToken":1}""")).Expect(200);
         (await caller.GetAsync("/v1/locks/report", ("Sec-Fetch-Site", "cross-site"))).Expect(403);
         (await caller.SendAsync(HttpMethod.Delete, "/v1/counters/hits", null, ("X-Request-Id", "r-1"))).Expect(204);
@@ -31,7 +36,7 @@ public sealed class AuditTests
         Assert.Equal(
             [
                 "POST /v1/locks/{name}/acquire report 200",
-                "POST /v1/counters/{name}/increment hits 200",
+                "PUT /v1/counters/{name} hits 200",
                 "GET /v1/locks/{name} report 403",
                 "DELETE /v1/counters/{name} hits 204",
                 "DELETE /v1/locks/{name} report 204",
@@ -43,7 +48,7 @@ public sealed class AuditTests
             ("forbidden-origin", "r-1", "stuck"),
             ((string)lines[2]["Code"]!, (string)lines[3]["RequestId"]!, (string)lines[4]["Reason"]!)
         );
-        Assert.Contains("127.0.0.1 sent POST /v1/counters/hits/increment, and got 200", service.Process.Log, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1 sent PUT /v1/counters/hits, and got 200", service.Process.Log, StringComparison.Ordinal);
         string all = string.Join('\n', service.Process.AuditTail());
         Assert.DoesNotContain(lease[..20], all, StringComparison.Ordinal);
         Assert.DoesNotContain("in-the-body", all, StringComparison.Ordinal);
@@ -52,7 +57,7 @@ public sealed class AuditTests
     [Fact]
     public async Task All_names_of_a_change_are_logged_however_many_there_are()
     {
-        await using InProcessService service = await InProcessService.StartAsync();
+        await using InProcessService service = await InProcessService.StartAsync("AuditAllRequests=true");
         string[] counters = [.. Enumerable.Range(0, 60).Select(i => $"{new string('c', 190)}.{i}")];
         string operations = string.Join(',', counters.Select(name => $$$"""{"increment":{"counter":"{{{name}}}"}}"""));
         (
@@ -70,7 +75,7 @@ public sealed class AuditTests
     [Fact]
     public async Task Reads_and_renewals_are_logged_if_enabled()
     {
-        await using InProcessService service = await InProcessService.StartAsync("AuditReads=true");
+        await using InProcessService service = await InProcessService.StartAsync("AuditAllRequests=true");
         string lease = (await service.Caller.PostAsync("/v1/locks/report/acquire")).Expect(200).Text("leaseId");
         (await service.Caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);

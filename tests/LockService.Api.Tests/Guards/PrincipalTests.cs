@@ -18,10 +18,10 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
         (await caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":["{{lease}}"]}""")).Expect(200);
         (await caller.PostAsync("/v1/locks/b1/acquire")).Expect(403);
 
-        await Eventually.TrueAsync("all requests are in the audit log", () => Lines().Count == 4);
+        await Eventually.TrueAsync("the grant, the late renewal and the rejection are logged", () => Lines().Count == 3);
 
         Assert.Equal(
-            ["a1 200", "a1 200", "a1 200", "b1 403"],
+            ["a1 200", "a1 200", "b1 403"],
             Lines().Select(line => $"{string.Join(' ', line["Resources"]!.AsArray().GetValues<string>())} {line["Status"]}")
         );
         Assert.All(Lines(), line => Assert.StartsWith((string)line["KeyId"]!, keys[0].Text, StringComparison.Ordinal));

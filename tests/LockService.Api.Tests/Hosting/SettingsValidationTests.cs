@@ -28,7 +28,7 @@ public sealed class SettingsValidationTests : IDisposable
             "Rot=/a",
             "RequestsPerSecond=99999999999",
             "LogFormat=1",
-            "AuditReads=yes",
+            "AuditAllRequests=yes",
             "ZooKeeperKeyFile=/key.pem",
             "Public=all",
         ];
