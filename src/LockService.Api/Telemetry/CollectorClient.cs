@@ -11,7 +11,7 @@ namespace LockService.Api.Telemetry;
 /// </summary>
 internal static class CollectorClient
 {
-    internal static HttpClient Create(IConfiguration configuration, OtlpExporterOptions options)
+    internal static HttpClient Create(IConfiguration configuration, OtlpExporterOptions options, ExportFailureLog failures)
     {
         X509Certificate2Collection? authorities = null;
         if (configuration["OTEL_EXPORTER_OTLP_CERTIFICATE"] is { Length: > 0 } authorityFile)
@@ -30,7 +30,7 @@ internal static class CollectorClient
             handler.SslOptions.ClientCertificateContext = ServerCertificate.Read(FileReloader.ReadBytes(file), null, keyFile, null).Context;
         }
 
-        return new HttpClient(handler)
+        return new HttpClient(failures.Watch(handler))
         {
             Timeout = TimeSpan.FromMilliseconds(options.TimeoutMilliseconds),
             MaxResponseContentBufferSize = options.MaxResponseSizeBytes,

@@ -65,9 +65,12 @@ internal static class TelemetrySetup
         if (Array.Exists(s_otlpEndpoints, name => !string.IsNullOrEmpty(builder.Configuration[name])))
         {
             telemetry.WithTracing(tracing => tracing.AddAspNetCoreInstrumentation(HideUrls).AddSource(s_sources)).UseOtlpExporter();
-            builder.Services.Configure<OtlpExporterOptions>(otlp =>
-                otlp.HttpClientFactory = () => CollectorClient.Create(builder.Configuration, otlp)
-            );
+            builder
+                .Services.AddSingleton<ExportFailureLog>()
+                .AddOptions<OtlpExporterOptions>()
+                .Configure<ExportFailureLog>(
+                    (otlp, failures) => otlp.HttpClientFactory = () => CollectorClient.Create(builder.Configuration, otlp, failures)
+                );
             builder.Services.Configure<OpenTelemetryLoggerOptions>(logs => logs.IncludeFormattedMessage = true);
             builder.HideSensitiveLogs<OpenTelemetryLoggerProvider>();
         }
