@@ -642,6 +642,11 @@ paths:
                     - import-2
                     - billing-7
                 truncated: false
+                stuck:
+                  - kind: locks
+                    name: export
+                    owner: cron-1
+                    blockingMs: 720000
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6681,7 +6686,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The age of the oldest message in milliseconds, by ZooKeeper''s wall clock, not counting dead letters. Null if there is no such message.'
+          description: 'The age of the oldest message in milliseconds, counted from when it first became due or was redriven. Dead letters and messages in their initial delay do not count. Null if there is no other message.'
           format: int64
         paused:
           type: boolean
@@ -6689,6 +6694,10 @@ components:
         settings:
           description: The queue's settings.
           $ref: '#/components/schemas/QueueSettingsReply'
+        stalledMs:
+          type: integer
+          description: 'For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10 minutes, and while the queue is paused.'
+          format: int64
       description: The message counts and settings of a queue.
     QueueSettingsReply:
       required:
@@ -7303,6 +7312,31 @@ components:
               const: store-unavailable
               type: string
       description: The store is not available.
+    StuckHolderReply:
+      required:
+        - blockingMs
+        - kind
+        - name
+        - owner
+      type: object
+      properties:
+        kind:
+          minLength: 1
+          type: string
+          description: 'The kind of resource: `locks`, `semaphores` or `once`.'
+        name:
+          minLength: 1
+          type: string
+          description: The resource's name.
+        owner:
+          minLength: 1
+          type: string
+          description: 'The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore.'
+        blockingMs:
+          type: integer
+          description: 'The milliseconds from the first request that waited for this holder or was rejected, to the latest.'
+          format: int64
+      description: 'A holder that has kept other clients out for a long time, however briefly each of them waited.'
     TakeRateLimitReply:
       required:
         - allowed
@@ -7692,6 +7726,7 @@ components:
       required:
         - deadlocks
         - items
+        - stuck
         - truncated
       type: object
       properties:
@@ -7711,6 +7746,12 @@ components:
         truncated:
           type: boolean
           description: Whether the graph was too large to return in full.
+        stuck:
+          type: array
+          items:
+            description: 'A holder that has kept other clients out for a long time, however briefly each of them waited.'
+            $ref: '#/components/schemas/StuckHolderReply'
+          description: 'The holders that have kept other clients out for more than 10 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed.'
       description: 'The wait-for graph of the locks, and the deadlocks in it.'
     WrongKindProblem:
       allOf:

@@ -32,6 +32,7 @@ internal sealed class Tree : IAsyncDisposable
             "/lockservice/clock",
             "/lockservice/lease-times",
             "/lockservice/delivery-times",
+            "/lockservice/blocking",
             "/lockservice/shares",
         ];
         return

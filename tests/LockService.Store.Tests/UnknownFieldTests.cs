@@ -123,7 +123,7 @@ public sealed class UnknownFieldTests
 
         DeliveryRecord ended = stored.Ended(new QueueSettings(), default, reason: null, delay: null, now: 0);
 
-        Assert.Equal(Count(stored.ToBytes()), Count(ended.Restarted(TimeSpan.Zero, now: 0).ToBytes()));
+        Assert.Equal(Count(stored.ToBytes()), Count(ended.Restarted(TimeSpan.Zero, now: 0, wallMs: 0).ToBytes()));
     }
 
     [Fact]

@@ -2817,13 +2817,18 @@ export interface components {
             deadLettered: number;
             /**
              * Format: int64
-             * @description The age of the oldest message in milliseconds, by ZooKeeper's wall clock, not counting dead letters. Null if there is no such message.
+             * @description The age of the oldest message in milliseconds, counted from when it first became due or was redriven. Dead letters and messages in their initial delay do not count. Null if there is no other message.
              */
             oldestAgeMs: null | number;
             /** @description Whether delivery is paused. */
             paused: boolean;
             /** @description The queue's settings. */
             settings: components["schemas"]["QueueSettingsReply"];
+            /**
+             * Format: int64
+             * @description For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10 minutes, and while the queue is paused.
+             */
+            stalledMs?: number;
         };
         /** @description The settings of a queue. */
         QueueSettingsReply: {
@@ -3171,6 +3176,20 @@ export interface components {
             /** @constant */
             code: "store-unavailable";
         };
+        /** @description A holder that has kept other clients out for a long time, however briefly each of them waited. */
+        StuckHolderReply: {
+            /** @description The kind of resource: `locks`, `semaphores` or `once`. */
+            kind: string;
+            /** @description The resource's name. */
+            name: string;
+            /** @description The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore. */
+            owner: string;
+            /**
+             * Format: int64
+             * @description The milliseconds from the first request that waited for this holder or was rejected, to the latest.
+             */
+            blockingMs: number;
+        };
         /** @description The result of a successful take from a rate limit. */
         TakeRateLimitReply: {
             /** @description The name of the limit. */
@@ -3379,6 +3398,8 @@ export interface components {
             deadlocks: string[][];
             /** @description Whether the graph was too large to return in full. */
             truncated: boolean;
+            /** @description The holders that have kept other clients out for more than 10 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed. */
+            stuck: components["schemas"]["StuckHolderReply"][];
         };
         /** @description The stored data has an unknown format. */
         WrongKindProblem: components["schemas"]["Problem"] & {
@@ -4693,7 +4714,15 @@ export interface operations {
                      *           "billing-7"
                      *         ]
                      *       ],
-                     *       "truncated": false
+                     *       "truncated": false,
+                     *       "stuck": [
+                     *         {
+                     *           "kind": "locks",
+                     *           "name": "export",
+                     *           "owner": "cron-1",
+                     *           "blockingMs": 720000
+                     *         }
+                     *       ]
                      *     }
                      */
                     "application/json": components["schemas"]["WaitsReply"];

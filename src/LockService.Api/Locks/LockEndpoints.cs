@@ -81,7 +81,10 @@ internal static class LockEndpoints
     private static async Task<Ok<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {
         WaitGraph graph = await locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellationToken);
-        return TypedResults.Ok(graph.ToReply());
+        IEnumerable<BlockingHolder> stuck = (await locks.GetBlockingAsync(cancellationToken)).Where(holder =>
+            holder.Blocking > Durations.Stall && AccessCheck.Readable(context, holder.Kind)(holder.Name)
+        );
+        return TypedResults.Ok(graph.ToReply(stuck));
     }
 
     /// <summary>Acquire a lock</summary>

@@ -56,11 +56,12 @@ internal static class LockTranslation
             page.UnreadableReplies()
         );
 
-    internal static WaitsReply ToReply(this WaitGraph graph) =>
+    internal static WaitsReply ToReply(this WaitGraph graph, IEnumerable<BlockingHolder> stuck) =>
         new(
             [.. graph.Waits.Select(wait => new WaitReply(wait.Lock, wait.Waiter, wait.Blocker, wait.Holds, wait.Waiting.ToMilliseconds()))],
             graph.Deadlocks,
-            graph.IsTruncated
+            graph.IsTruncated,
+            [.. stuck.Select(holder => new StuckHolderReply(holder.Kind, holder.Name, holder.Owner, holder.Blocking.ToMilliseconds()))]
         );
 
     internal static LockEventReply ToReply(this LeaseEvent change) =>

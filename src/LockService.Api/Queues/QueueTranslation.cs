@@ -70,7 +70,8 @@ internal static class QueueTranslation
             queue.DeadLettered,
             queue.OldestAge?.ToMilliseconds(),
             queue.IsPaused,
-            queue.Settings.ToReply()
+            queue.Settings.ToReply(),
+            queue.WithoutProgress > Durations.Stall ? queue.WithoutProgress.ToMilliseconds() : null
         );
 
     internal static EventStream ToStream(this Subscription<QueueEvent> events) =>

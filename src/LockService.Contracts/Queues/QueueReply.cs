@@ -11,10 +11,15 @@ namespace LockService.Contracts.Queues;
 /// <param name="Leased">The number of messages that are leased to consumers (in flight).</param>
 /// <param name="DeadLettered">The number of dead letters: messages that were rejected or reached `maxDeliveries`.</param>
 /// <param name="OldestAgeMs">
-/// The age of the oldest message in milliseconds, by ZooKeeper's wall clock, not counting dead letters. Null if there is no such message.
+/// The age of the oldest message in milliseconds, counted from when it first became due or was redriven. Dead letters and messages in their
+/// initial delay do not count. Null if there is no other message.
 /// </param>
 /// <param name="Paused">Whether delivery is paused.</param>
 /// <param name="Settings">The queue's settings.</param>
+/// <param name="StalledMs">
+/// For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10
+/// minutes, and while the queue is paused.
+/// </param>
 public sealed record QueueReply(
     [property: Required] string Name,
     [property: Required] long Ready,
@@ -23,7 +28,8 @@ public sealed record QueueReply(
     [property: Required] long DeadLettered,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? OldestAgeMs,
     [property: Required] bool Paused,
-    [property: Required] QueueSettingsReply Settings
+    [property: Required] QueueSettingsReply Settings,
+    long? StalledMs = null
 );
 
 /// <summary>The data of a queue event. The `resync` event carries the queue's state instead.</summary>

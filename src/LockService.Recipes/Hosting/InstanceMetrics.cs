@@ -106,13 +106,13 @@ internal sealed class InstanceMetrics(
             "lockservice.queues.oldest",
             () => Census(found => found.Oldest.TotalSeconds),
             "s",
-            "Age of the oldest message among the queues that have ready messages"
+            "The longest time since a message first became due, without dead letters"
         );
         meter.CreateObservableGauge(
             "lockservice.queues.stalled",
             () => Census(found => found.Stalled.TotalSeconds),
             "s",
-            "The longest time for which a queue has had ready messages but no consumer"
+            "The longest time for which a queue has had a due message but no acknowledgement"
         );
     }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Telemetry;
 
@@ -20,7 +19,7 @@ internal sealed class LeaseMetrics
     private readonly Histogram<double> _held;
     private readonly Dictionary<string, KindCounts> _kinds;
 
-    public LeaseMetrics(Meter meter, LocalWaiters waiters, CoordinationOptions options, TimeProvider clock)
+    public LeaseMetrics(Meter meter, CoordinationOptions options)
     {
         _root = options.Root;
         _kinds = LeaseKind.All.ToDictionary(kind => kind.Folder, kind => new KindCounts(kind, new NameLabels(options, kind.Folder)));
@@ -42,12 +41,11 @@ internal sealed class LeaseMetrics
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 30, 60, 300, 1_800, 7_200] }
         );
 
-        // The histogram records a wait only when it ends, so it never shows the clients behind a stuck holder.
         meter.CreateObservableGauge(
-            "lockservice.leases.longest_wait",
-            () => MeasureLongestWaits(series, waiters.All, clock.GetUtcNow()),
+            "lockservice.leases.blocking",
+            () => series.Select(MeasureBlocking),
             "s",
-            "The longest wait that is in progress at this instance, by kind"
+            "The longest time for which a current holder has kept other clients out, by kind"
         );
 
         // These counters are observable, so that each series is exported as 0 from the start. An ordinary counter's series first appears
@@ -71,6 +69,9 @@ internal sealed class LeaseMetrics
             "Lost lease znodes that this instance replaced, by kind"
         );
     }
+
+    /// <summary>The holders that have kept other clients out, as of the last sweep.</summary>
+    internal BlockingHolder[] Blocking { private get; set; } = [];
 
     /// <summary>Records a finished acquire request.</summary>
     /// <param name="request">The request.</param>
@@ -109,19 +110,10 @@ internal sealed class LeaseMetrics
     internal void Repaired(string resource, int count) =>
         Interlocked.Add(ref _kinds[LeaseResource.NameOf(LeaseResource.PathOf(resource))].Repaired, count);
 
-    private IEnumerable<Measurement<double>> MeasureLongestWaits(KindCounts[] series, IEnumerable<LocalWaiter> waiters, DateTimeOffset now)
+    private Measurement<double> MeasureBlocking(KindCounts series)
     {
-        Dictionary<KindCounts, double> longest = series.ToDictionary(kind => kind, _ => 0.0);
-        foreach (LocalWaiter waiter in waiters)
-        {
-            if (waiter is { Lease: null, Queued: { } queued })
-            {
-                KindCounts kind = KindOf(waiter.Request.Resource.Path);
-                longest[kind] = Math.Max(longest[kind], (now - queued.Lease.Since).TotalSeconds);
-            }
-        }
-
-        return longest.Select(kind => new Measurement<double>(kind.Value, kind.Key.Tags));
+        IEnumerable<BlockingHolder> holders = Blocking.Where(holder => _kinds[holder.Kind].Of(ResourceName.ToNode(holder.Name)) == series);
+        return new(holders.Select(holder => holder.Blocking.TotalSeconds).Append(0).Max(), series.Tags);
     }
 
     /// <summary>Selects the series for a path of the form <c>root/folder/name</c>.</summary>

@@ -49,6 +49,8 @@ internal static class LeaseRegistration
         services.AddSingleton<RemoteGrantWatcher>();
         services.AddSingleton<ContendedLocks>();
         services.AddSingleton<DeadlockDetector>();
+        services.AddSingleton<BlockingHolders>();
+        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<BlockingHolders>().AddTo);
         services.AddSingleton<Acquirer>();
         services.AddSingleton<BlockerTracker>();
         services.AddSingleton<Rejection>();

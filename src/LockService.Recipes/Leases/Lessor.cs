@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using LockService.Recipes.Leases.Deadlocks;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Termination;
@@ -55,6 +56,7 @@ internal sealed class Lessor(
     [FromKeyedServices] ILeaseTerminator terminator,
     ForceRelease forceRelease,
     IdempotentRequests idempotency,
+    BlockingHolders blocking,
     LeaseMetrics metrics,
     SharedClock sharedClock,
     InstanceLifetime lifetime,
@@ -180,6 +182,10 @@ internal sealed class Lessor(
         {
             metrics.AcquireCompleted(request, result, clock.GetElapsedTime(request.ArrivedAt));
             activity?.SetTag("outcome", result?.GetType().Name);
+            if (result is AcquireResult.Held || (result is null && request.MayWait && cancellationToken.IsCancellationRequested))
+            {
+                blocking.Note(request.Resource, clock.GetElapsedTime(request.ArrivedAt));
+            }
         }
     }
 }

@@ -45,6 +45,7 @@ internal sealed class LockRecipe(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
     DeadlockDetector deadlockDetector,
+    BlockingHolders blocking,
     OverdueLeases overdue,
     CoordinationOptions settings
 )
@@ -134,6 +135,10 @@ internal sealed class LockRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<WaitGraph> GetWaitsAsync(Func<string, bool> isWanted, CancellationToken cancellationToken) =>
         deadlockDetector.ReadAsync(isWanted, cancellationToken);
+
+    /// <inheritdoc cref="BlockingHolders.ReadAsync"/>
+    public Task<IReadOnlyList<BlockingHolder>> GetBlockingAsync(CancellationToken cancellationToken) =>
+        blocking.ReadAsync(cancellationToken);
 
     /// <summary>Returns whether a fencing token belongs to a current holder of the lock.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>

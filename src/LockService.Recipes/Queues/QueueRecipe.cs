@@ -28,7 +28,7 @@ namespace LockService.Recipes.Queues;
 ///     returns                                    written whenever a message becomes ready again, to trigger watches
 ///     messages/&lt;segment&gt;/&lt;message&gt;               the immutable body
 ///     deliveries/&lt;segment&gt;/&lt;message&gt;             the state of a message that has ever been leased or delayed
-///     &lt;state&gt;/&lt;segment&gt;/&lt;message&gt;                a marker for each delivery: leased, returned, delayed or dead
+///     &lt;state&gt;/&lt;segment&gt;/&lt;message&gt;                a marker for each delivery: leased, returned, delayed, retrying or dead
 ///     groups/&lt;shard&gt;/&lt;group&gt;                     exists while a message blocks its group
 ///     keys/&lt;shard&gt;/&lt;digest&gt;                      a deduplication key
 /// </code>

@@ -50,6 +50,8 @@ internal static class QueueRegistration
         );
         services.AddSingleton<QueueMetrics>();
         services.AddSingleton<QueueStatistics>();
+        services.AddSingleton<AckTimes>();
+        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<AckTimes>().AddTo);
         services.AddSingleton<QueueConsumers>();
         services.AddSingleton<QueueMessages>();
         services.AddSingleton(provider => new WaiterKind("messages", provider.GetRequiredService<QueueRecipe>().Waiters));

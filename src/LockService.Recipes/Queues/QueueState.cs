@@ -25,8 +25,15 @@ public sealed record QueueState(string Name, QueueSettings Settings)
     /// <summary>Messages that have reached their maximum number of deliveries.</summary>
     public long DeadLettered { get; init; }
 
-    /// <summary>The age of the oldest message other than dead letters, on ZooKeeper's wall clock; null if there is none.</summary>
+    /// <summary>
+    /// The longest time since a message first became due, on ZooKeeper's wall clock, without dead letters; null if no message is due.
+    /// </summary>
     public TimeSpan? OldestAge { get; init; }
+
+    /// <summary>
+    /// For how long the queue has had a due message but no acknowledgement, to about a minute. Zero while the queue is paused.
+    /// </summary>
+    public TimeSpan WithoutProgress { get; init; }
 }
 
 /// <summary>The state of a message.</summary>

@@ -34,6 +34,16 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
         _all.Add(new Sweep(what, async cancellationToken => await sweep(cancellationToken)));
 
     /// <summary>
+    /// Registers a sweep that stores what only this instance has seen. Every instance runs it, and waits at most
+    /// <paramref name="maxInterval"/> between runs.
+    /// </summary>
+    internal void AddLocal(string what, TimeSpan maxInterval, Func<CancellationToken, Task> sweep)
+    {
+        Add(what, sweep);
+        _all[^1] = _all[^1] with { LocalInterval = maxInterval < options.SweepInterval ? maxInterval : options.SweepInterval };
+    }
+
+    /// <summary>
     /// Starts the loops. While this instance is elected, each sweep runs again one interval after it has finished, or a second after a
     /// transient failure.
     /// </summary>
@@ -72,12 +82,14 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
     private async Task RunAndWaitAsync(Sweep sweep, Func<bool> isElected, CancellationToken stop)
     {
         Task requested = Volatile.Read(ref _requested).Task;
-        if (isElected())
+        if (sweep.LocalInterval is not null || isElected())
         {
             await RunAsync(sweep, stop);
         }
 
-        await requested.WaitAsync(options.SweepInterval, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await requested
+            .WaitAsync(sweep.LocalInterval ?? options.SweepInterval, clock, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Runs a sweep and logs its permanent errors. Transient failures propagate.</summary>
@@ -91,7 +103,7 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
         }
     }
 
-    private sealed record Sweep(string What, Func<CancellationToken, Task<SweepErrors?>> RunAsync);
+    private sealed record Sweep(string What, Func<CancellationToken, Task<SweepErrors?>> RunAsync, TimeSpan? LocalInterval = null);
 
     private static partial class Log
     {

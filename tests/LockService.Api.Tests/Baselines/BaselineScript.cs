@@ -26,6 +26,7 @@ internal sealed class BaselineScript(Caller caller)
         "remainingMs",
         "resetMs",
         "retryAfterMs",
+        "stalledMs",
         "title",
         "traceId",
         "waitedMs",

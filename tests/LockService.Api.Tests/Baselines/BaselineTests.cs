@@ -124,6 +124,9 @@ public sealed class BaselineTests : IDisposable
                     znode.Key.StartsWith("/lockservice/shares/", StringComparison.Ordinal) && znode.Key.AsSpan().Count('/') == 4
                 )
             );
+            await Eventually.TrueAsync("a sweep has stored the holders that keep the waiters out", async () =>
+                (await tree.DataAsync()).ContainsKey("/lockservice/blocking")
+            );
         }
 
         // A crash leaves waiters and ephemeral znodes behind. The elected instance saves the leases' remaining times when it shuts down.
@@ -144,7 +147,11 @@ public sealed class BaselineTests : IDisposable
     }
 
     private static Task<ServiceProcess> StartWithSmallPagesAsync(TestServer server) =>
-        ServiceProcess.StartPatientAsync(server.ConnectString, ["TEST_LOCKSERVICE_PAGE_ENTRIES=2"], s_settings);
+        ServiceProcess.StartPatientAsync(
+            server.ConnectString,
+            ["TEST_LOCKSERVICE_PAGE_ENTRIES=2"],
+            [.. s_settings, "--LockService:SweepIntervalMs=5000"]
+        );
 
     private static async Task<string> IdOfAsync(ServiceProcess instance) =>
         (await new Caller(instance.Http).GetAsync("/v1/status")).Text("instanceId");

@@ -48,6 +48,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
             page.Items[1] with
             {
                 OldestAge = null,
+                WithoutProgress = default,
             }
         );
         Assert.Equal([true, true, false], page.Items.Select(queue => queue.OldestAge is not null));

@@ -1,60 +1,113 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Listing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>The statistic behind the alert QueueStalled. The sweep runs once a minute.</summary>
+/// <summary>The time without progress, on which the alert QueueStalled and the console rest.</summary>
 public sealed class QueueStallTests
 {
     [Fact]
-    public Task Only_the_queue_without_a_consumer_is_stalled_until_a_message_is_leased() =>
+    public Task Queues_without_acknowledgements_stall_and_others_do_not_as_seen_by_a_new_instance() =>
         Scenario.RunAsync(async site =>
         {
-            Coordination instance = site.Start(options => options with { MetricNames = ["queues/slow", "queues/brisk"] });
-            await EnqueueAsync(instance, "abandoned", 3);
-            await EnqueueAsync(instance, "slow", 30);
-            await EnqueueAsync(instance, "brisk", 1);
-
-            // No sweep finds a leased message: the backlog of "slow" shrinks, and that of "brisk" is constant but always new.
-            for (int minute = 0; minute < 12; minute++)
+            (Coordination one, Coordination other) = (site.Start(), site.Start());
+            foreach (string queue in new[] { "abandoned", "hung", "slow", "slow-elsewhere", "paused" })
             {
-                await site.PassAsync(TimeSpan.FromMinutes(1));
-                await ConsumeAsync(instance, "slow");
-                await ConsumeAsync(instance, "brisk");
-                await EnqueueAsync(instance, "brisk", 1);
+                await EnqueueAsync(one, queue, 10);
             }
 
-            Assert.InRange(StalledMinutes(instance, ""), 9, 12);
-            Assert.InRange(StalledMinutes(instance, "slow"), 0, 1.5);
-            Assert.InRange(StalledMinutes(instance, "brisk"), 0, 1.5);
+            await EnqueueAsync(one, "reminders", 1, TimeSpan.FromDays(1));
+            await EnqueueAsync(one, "failing", 20, TimeSpan.FromDays(1));
+            await EnqueueAsync(one, "failing", 1);
+            await one.Queues.PauseAsync("paused", pauses: true, null, default);
+            Assert.Single(await DequeueAsync(other, "hung"));
+            for (int round = 0; round < 4; round++)
+            {
+                await site.PassAsync(TimeSpan.FromMinutes(3));
+                await ConsumeAsync(one, "slow");
+                await ConsumeAsync(other, "slow-elsewhere");
+                await FailAsync(other, "failing");
+            }
 
-            Assert.Single(await DequeueAsync(instance, "abandoned"));
-            await site.PassAsync(TimeSpan.FromMinutes(2));
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await one.DisposeAsync();
+            await other.DisposeAsync();
+            Coordination next = site.Start();
 
-            Assert.Equal(0, StalledMinutes(instance, ""));
+            Assert.Equal((12, 12), await MinutesAsync(next, "abandoned"));
+            Assert.Equal((12, 12), await MinutesAsync(next, "hung"));
+            Assert.Equal((12, 12), await MinutesAsync(next, "failing"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "slow"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "slow-elsewhere"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "paused"));
+            Assert.Equal((null, 0), await MinutesAsync(next, "reminders"));
+            await next.Queues.PauseAsync("paused", pauses: false, null, default);
+            Assert.Equal((12, 0), await MinutesAsync(next, "paused"));
+            await next.Get<QueueStatistics>().CountAsync(default);
+            Assert.Equal(12, Assert.Single(next.Get<QueueStatistics>().Last).Stalled.Minutes);
         });
 
     [Fact]
-    public Task Time_in_which_this_instance_did_not_count_is_no_stall() =>
+    public Task Age_counts_from_the_first_due_time_through_retries_and_restarts_with_a_redrive() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
-            await EnqueueAsync(instance, "q", 1);
-            await instance.Get<QueueStatistics>().CountAsync(default);
-            await site.PassAsync(TimeSpan.FromMinutes(10));
+            Coordination instance = site.Start();
+            await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 2 }, StateCondition.None, null, default);
+            await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
+            await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(1));
+            await site.PassAsync(TimeSpan.FromMinutes(2.2));
+            Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
 
-            await instance.Get<QueueStatistics>().CountAsync(default);
+            await FailAsync(instance, "q");
+            await FailAsync(instance, "q");
+            await site.PassAsync(TimeSpan.FromMinutes(1.2));
+            Assert.Equal((2, 2), await MinutesAsync(instance, "q"));
 
-            Assert.Equal(0, StalledMinutes(instance, ""));
+            await FailAsync(instance, "q");
+            await FailAsync(instance, "q");
+            Assert.Equal((null, 0), await MinutesAsync(instance, "q"));
+            Assert.Equal(2, await instance.Queues.Messages.RedriveAsync("q", null, null, default));
+            Assert.Equal((0, 0), await MinutesAsync(instance, "q"));
         });
 
-    private static double StalledMinutes(Coordination instance, string label) =>
-        instance.Get<QueueStatistics>().Last.Single(found => found.Label == label).Stalled.TotalMinutes;
+    [Fact]
+    public Task Nack_that_removes_an_expired_message_is_no_progress() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            var message = new NewMessage("{}"u8.ToArray());
+            await instance.Queues.EnqueueAsync("q", [message with { TimeToLive = TimeSpan.FromSeconds(30) }, message], null, default);
+            LeasedMessage leased = Assert.Single(await DequeueAsync(instance, "q"));
+            await site.PassAsync(TimeSpan.FromMinutes(1));
 
-    private static async Task EnqueueAsync(Coordination instance, string queue, int count) =>
-        await instance.Queues.EnqueueAsync(queue, [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()), count)], null, default);
+            Assert.Empty(await instance.Queues.NackAsync("q", [leased.LeaseId], null, CancellationToken.None));
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
+        });
+
+    private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(Coordination instance, string queue)
+    {
+        QueueState state = (await instance.Queues.GetAsync(queue, default))!;
+        return ((int?)state.OldestAge?.TotalMinutes, (int)state.WithoutProgress.TotalMinutes);
+    }
+
+    private static async Task EnqueueAsync(Coordination instance, string queue, int count, TimeSpan delay = default) =>
+        await instance.Queues.EnqueueAsync(
+            queue,
+            [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()) { Delay = delay }, count)],
+            null,
+            default
+        );
+
+    private static async Task FailAsync(Coordination instance, string queue)
+    {
+        LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
+        Assert.Empty(await instance.Queues.NackAsync(queue, [message.LeaseId], TimeSpan.FromMinutes(1), CancellationToken.None));
+    }
 
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue) =>
         instance.Queues.DequeueAsync(queue, 1, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), null, default);

@@ -6,6 +6,7 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
 using LockService.Store.Idempotency;
+using LockService.Store.Instances;
 
 namespace LockService.Recipes.Queues.Administration;
 
@@ -14,7 +15,7 @@ namespace LockService.Recipes.Queues.Administration;
 /// retry after a partial failure processes the remaining messages. The earlier writes check that the record does not exist. There is no
 /// limit on the number of messages, because a retry could not know how much of such a limit the first attempt had used.
 /// </summary>
-internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers ttls, QueueStore store)
+internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers ttls, QueueStore store, SharedClock sharedClock)
 {
     /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
     /// <param name="queue">The queue.</param>
@@ -27,7 +28,15 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         IReadOnlyList<string>? messageIds,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
-    ) => ChangeAsync(queue, [MessageState.Dead], messageIds, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
+    ) =>
+        ChangeAsync(
+            queue,
+            [MessageState.Dead],
+            messageIds,
+            dead => dead!.Restarted(TimeSpan.Zero, now: 0, sharedClock.WallMs),
+            record,
+            cancellationToken
+        );
 
     /// <summary>Deletes the messages that are in one of the given states when their segment is read.</summary>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>

@@ -127,7 +127,7 @@ internal sealed class MessageChanges(
     {
         if (delay == TimeSpan.Zero)
         {
-            return before.Restarted(TimeSpan.Zero, now: 0);
+            return before.Restarted(TimeSpan.Zero, now: 0, sharedClock.WallMs);
         }
 
         if (delay is null && before.State != DeliveryState.Delayed)
@@ -137,7 +137,7 @@ internal sealed class MessageChanges(
 
         await sharedClock.KnownAsync(cancellationToken);
         long now = sharedClock.Latest;
-        return before.Restarted(delay ?? TimeSpan.FromMilliseconds(Math.Max(1, before.DueAt - now)), now);
+        return before.Restarted(delay ?? TimeSpan.FromMilliseconds(Math.Max(1, before.DueAt - now)), now, sharedClock.WallMs);
     }
 
     /// <summary>

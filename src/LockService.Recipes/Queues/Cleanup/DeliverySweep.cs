@@ -75,7 +75,7 @@ internal sealed class DeliverySweep(
         IEnumerable<MessageName> untimed =
         [
             .. content.On(QueueFolder.Leased).Where(name => !leases.IsObserved(tree.Delivery(name))),
-            .. content.On(QueueFolder.Delayed).Where(name => rereadsTracked || !delays.Contains(tree.Delivery(name))),
+            .. content.In(MessageState.Delayed).Where(name => rereadsTracked || !delays.Contains(tree.Delivery(name))),
         ];
         foreach (MessageName[] names in untimed.Chunk(ReadAtOnce))
         {

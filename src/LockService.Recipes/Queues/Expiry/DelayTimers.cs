@@ -38,6 +38,7 @@ internal sealed class DelayTimers : IAsyncDisposable
     private readonly QueueStore _store;
     private readonly TransitionWriter _writer;
     private readonly TtlTimers _ttls;
+    private readonly SharedClock _sharedClock;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
@@ -49,11 +50,19 @@ internal sealed class DelayTimers : IAsyncDisposable
     /// <summary>The number of timers that triggers the next pruning; <see cref="int.MaxValue"/> while a pruning is running.</summary>
     private int _pruneAt = MinTimersToPrune;
 
-    public DelayTimers(QueueStore store, TransitionWriter writer, TtlTimers ttls, TimeProvider clock, ILogger<DelayTimers> logger)
+    public DelayTimers(
+        QueueStore store,
+        TransitionWriter writer,
+        TtlTimers ttls,
+        SharedClock sharedClock,
+        TimeProvider clock,
+        ILogger<DelayTimers> logger
+    )
     {
         _store = store;
         _writer = writer;
         _ttls = ttls;
+        _sharedClock = sharedClock;
         _clock = clock;
         _logger = logger;
         _elapsed = new FairWorkQueue<ElapsedDelay>(MaxConcurrentEnds, delay => EndAsync(delay.Path, delay.Version));
@@ -151,7 +160,7 @@ internal sealed class DelayTimers : IAsyncDisposable
         }
 
         _ttls.Track(tail.Tree, delayed.Name);
-        var transition = new DeliveryTransition(delayed, delayed.Record.Restarted(TimeSpan.Zero, now: 0));
+        var transition = new DeliveryTransition(delayed, delayed.Record.Restarted(TimeSpan.Zero, now: 0, _sharedClock.WallMs));
         return await _writer.TryCommitAsync(tail.Tree, [transition.OrRemovalIfExpired(_ttls.Now)], cancellationToken);
     }
 

@@ -2,6 +2,7 @@ using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
@@ -21,6 +22,10 @@ internal sealed class QueueListing(
     SharedClock sharedClock
 )
 {
+    /// <summary>The limits of the search for the oldest message of one priority: its first segments, and the first due messages of each.</summary>
+    private const int MaxSearchedSegments = 8;
+    private const int MaxSearchedMessages = 16;
+
     /// <summary>Reads one queue after a sync.</summary>
     /// <returns>Null if the queue does not exist.</returns>
     internal Task<QueueState?> ReadAsync(string name, CancellationToken cancellationToken) =>
@@ -81,10 +86,15 @@ internal sealed class QueueListing(
         TailRecord record = TailRecord.TryParse(tail.Data)
             ?? throw new WrongKindException(TailRecord.UnreadableError) { Znode = tree.Tail };
         QueueReader reader = store.ReaderOf(client, tree);
+
+        // An acknowledgement restarts the time without progress, and so does a resume.
+        Task<NodeData?[]> restarts = reader
+            .GetDataAsync([tree.LastAck, tree.PauseVersion], latest: false, cancellationToken)
+            .MayBeAbandoned();
         SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
         SegmentSizes sizes = await reader.ReadSizesAsync(segments, cancellationToken);
         // The counts come from the child counts of the segments, so the messages need not be listed. But a child count includes expired
-        // messages that are not deleted yet. The first segments of each priority must be listed anyway to find the oldest message, so Count
+        // messages that are not deleted yet. The first segments of each priority are listed, usually also to find the oldest message, so Count
         // subtracts the expired messages of those segments. Expired messages in later segments are still counted.
         IEnumerable<SegmentName> firstFilled = segments
             .Where(segment => sizes.Of(QueueFolder.Messages, segment) > 0)
@@ -92,11 +102,19 @@ internal sealed class QueueListing(
         IEnumerable<SegmentName> firstAlive = segments
             .Where(segment => sizes.Of(QueueFolder.Messages, segment) > sizes.Of(QueueFolder.Dead, segment))
             .DistinctBy(segment => segment.Priority);
-        SegmentContent[] heads = await Task.WhenAll(
-            firstFilled.Union(firstAlive).Select(segment => reader.ReadAsync(segment, cancellationToken))
-        );
+        Dictionary<SegmentName, Task<SegmentContent>> listed = firstFilled
+            .Union(firstAlive)
+            .ToDictionary(segment => segment, segment => reader.ReadAsync(segment, cancellationToken));
+        SegmentContent[] heads = await Task.WhenAll(listed.Values);
         long now = await ttls.ObserveAsync(tree, heads.SelectMany(head => head.On(QueueFolder.Messages)), cancellationToken);
-        Stat?[] oldest = await Task.WhenAll(heads.Select(head => FindOldestAsync(client, tree, head, now, cancellationToken)));
+        IEnumerable<IEnumerable<Task<SegmentContent>>> searches = segments
+            .Where(segment =>
+                sizes.Of(QueueFolder.Messages, segment) > sizes.Of(QueueFolder.Delayed, segment) + sizes.Of(QueueFolder.Dead, segment)
+            )
+            .GroupBy(segment => segment.Priority)
+            .Select(due => due.Select(segment => listed.GetValueOrDefault(segment) ?? reader.ReadAsync(segment, cancellationToken)));
+        long? dueSince = (await Task.WhenAll(searches.Select(due => FindOldestAsync(client, tree, due, now, cancellationToken)))).Min();
+        long? progressAt = (await restarts).Select(znode => znode?.Stat.ModifiedAt).Append(dueSince).Max();
         long Count(MessageState state)
         {
             long stored = segments.Sum(segment => (long)sizes.Of(state, segment));
@@ -111,22 +129,48 @@ internal sealed class QueueListing(
             Delayed = Count(MessageState.Delayed),
             Leased = Count(MessageState.Leased),
             DeadLettered = Count(MessageState.Dead),
-            OldestAge = oldest.Min(message => message?.CreatedAt) is { } at
-                ? TimeSpan.FromMilliseconds(Math.Max(0, sharedClock.WallMs - at))
-                : null,
+            OldestAge = AgeOf(dueSince),
+            WithoutProgress = record.IsPaused || dueSince is null ? TimeSpan.Zero : AgeOf(progressAt)!.Value,
         };
     }
 
-    /// <summary>Returns the stat of a segment's oldest message that is neither dead nor expired; null if there is none.</summary>
-    private static async Task<Stat?> FindOldestAsync(
+    private TimeSpan? AgeOf(long? wallMs) => wallMs is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, sharedClock.WallMs - at)) : null;
+
+    /// <summary>Returns when the oldest message in the segments of one priority first became due; null if no message is due.</summary>
+    /// <remarks>
+    /// Delayed messages become due out of order, so the search continues up to the first message that had no delay. If it reaches its
+    /// limits before that, the result can be too late, but never too early.
+    /// </remarks>
+    private async Task<long?> FindOldestAsync(
         ZooKeeperClient client,
         QueueTree tree,
-        SegmentContent content,
+        IEnumerable<Task<SegmentContent>> segments,
         long now,
         CancellationToken cancellationToken
     )
     {
-        MessageName[] alive = [.. content.On(QueueFolder.Messages).Except(content.On(QueueFolder.Dead)).Except(content.Expired(now))];
-        return alive.Length == 0 ? null : await client.ExistsAsync(tree.Message(alive.MinBy(name => name.Number)), cancellationToken);
+        List<long?> times = [];
+        foreach (Task<SegmentContent> segment in segments.Take(MaxSearchedSegments))
+        {
+            SegmentContent content = await segment;
+            MessageName[] due = [.. content.Due(now).Take(MaxSearchedMessages)];
+            MessageName[] recorded = [.. due.Where(content.On(QueueFolder.Deliveries).Contains)];
+            IEnumerable<VersionedDelivery> records = await store.ReaderOf(client, tree).ReadDeliveriesAsync(recorded, cancellationToken);
+            VersionedDelivery[] delayed = [.. records.Where(delivery => delivery.Record.DueSinceMs > 0)];
+            times.AddRange(delayed.Select(delivery => (long?)delivery.Record.DueSinceMs));
+            MessageName[] undelayed = [.. due.Except(delayed.Select(delivery => delivery.Name))];
+            if (undelayed.Length > 0)
+            {
+                // In a busy queue, the first message may have been acknowledged since it was listed.
+                Stat?[] found = await Task.WhenAll(
+                    new[] { undelayed[0], undelayed[^1] }
+                        .Distinct()
+                        .Select(name => client.ExistsAsync(tree.Message(name), cancellationToken))
+                );
+                return times.Concat(found.Select(message => message?.CreatedAt)).Min();
+            }
+        }
+
+        return times.Min();
     }
 }

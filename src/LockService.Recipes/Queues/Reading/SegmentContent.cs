@@ -18,13 +18,19 @@ internal sealed class SegmentContent(IReadOnlyList<IReadOnlyCollection<MessageNa
     internal IEnumerable<MessageName> Live(MessageState state, long now) =>
         In(state).Where(name => state == MessageState.Leased || !name.HasExpired(now));
 
+    /// <summary>The messages that have become due and are neither dead nor expired, in delivery order.</summary>
+    internal IEnumerable<MessageName> Due(long now) =>
+        On(QueueFolder.Messages)
+            .Except([.. On(QueueFolder.Delayed), .. On(QueueFolder.Dead), .. Expired(now)])
+            .OrderBy(name => name.Number);
+
     /// <summary>The messages in a state, in delivery order.</summary>
     internal IEnumerable<MessageName> In(MessageState state) =>
         (
             state switch
             {
                 MessageState.Ready => On(QueueFolder.Messages).Except(On(QueueFolder.Deliveries)).Union(On(QueueFolder.Returned)),
-                MessageState.Delayed => On(QueueFolder.Delayed),
+                MessageState.Delayed => On(QueueFolder.Delayed).Union(On(QueueFolder.Retrying)),
                 MessageState.Dead => On(QueueFolder.Dead),
                 _ => On(QueueFolder.Leased),
             }

@@ -18,7 +18,7 @@ internal sealed class SegmentSizes(IReadOnlyDictionary<(QueueFolder Folder, Segm
             MessageState.Ready => Of(QueueFolder.Messages, segment)
                 - Of(QueueFolder.Deliveries, segment)
                 + Of(QueueFolder.Returned, segment),
-            MessageState.Delayed => Of(QueueFolder.Delayed, segment),
+            MessageState.Delayed => Of(QueueFolder.Delayed, segment) + Of(QueueFolder.Retrying, segment),
             MessageState.Dead => Of(QueueFolder.Dead, segment),
             _ => Of(QueueFolder.Leased, segment),
         };

@@ -38,6 +38,12 @@ internal sealed record DeliveryRecord : StoredRecord
     public long DueAt { get; init; }
 
     /// <summary>
+    /// When the message first became due or was last redriven, in Unix milliseconds; 0 if it has been due since it was enqueued. Only for
+    /// monitoring.
+    /// </summary>
+    public long DueSinceMs { get; init; }
+
+    /// <summary>
     /// Whether this message blocks the other messages of its group from being leased. A message starts to block its group when it is
     /// leased, and still blocks it while it waits for a redelivery. The group's znode (<see cref="QueueTree.Group"/>) exists exactly while
     /// this is true.
@@ -67,7 +73,7 @@ internal sealed record DeliveryRecord : StoredRecord
         {
             DeliveryState.Leased => QueueFolder.Leased,
             DeliveryState.Returned => QueueFolder.Returned,
-            DeliveryState.Delayed => QueueFolder.Delayed,
+            DeliveryState.Delayed => Deliveries is null ? QueueFolder.Delayed : QueueFolder.Retrying,
             _ => QueueFolder.Dead,
         };
 
@@ -95,6 +101,7 @@ internal sealed record DeliveryRecord : StoredRecord
             DeliveryCount = (before?.DeliveryCount ?? 0) + 1,
             BlocksGroup = id.Message.Group is not null,
             FirstId = before?.FirstId,
+            DueSinceMs = before?.DueSinceMs ?? 0,
             UnknownFields = before?.UnknownFields,
             Deliveries = Keep([.. before?.Deliveries ?? [], new PastDelivery { AtMs = wallMs, Owner = owner }]),
         };
@@ -117,6 +124,7 @@ internal sealed record DeliveryRecord : StoredRecord
             State = isDead ? DeliveryState.Dead : DeliveryState.Returned,
             DeliveryCount = isReleased ? DeliveryCount - 1 : DeliveryCount,
             FirstId = FirstId,
+            DueSinceMs = DueSinceMs,
             Account = Account,
             UnknownFields = UnknownFields,
             BlocksGroup = BlocksGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
@@ -130,7 +138,7 @@ internal sealed record DeliveryRecord : StoredRecord
     }
 
     /// <summary>Returns the record made ready, or delayed if the delay is positive. A dead letter's delivery count is reset.</summary>
-    internal DeliveryRecord Restarted(TimeSpan delay, long now) =>
+    internal DeliveryRecord Restarted(TimeSpan delay, long now, long wallMs) =>
         (
             this with
             {
@@ -138,6 +146,7 @@ internal sealed record DeliveryRecord : StoredRecord
                 Secret = "",
                 LeaseMs = 0,
                 DueAt = 0,
+                DueSinceMs = MarkerFolder is QueueFolder.Delayed or QueueFolder.Dead ? wallMs + (long)delay.TotalMilliseconds : DueSinceMs,
                 DeliveryCount = State == DeliveryState.Dead ? 0 : DeliveryCount,
             }
         ).Delayed(delay, now);

@@ -55,6 +55,11 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// </summary>
     internal string PriorityVersion => Folder(QueueFolder.Messages);
 
+    /// <summary>
+    /// The znode whose modification time is about that of the last acknowledgement. The <c>leased</c> directory doubles as this znode.
+    /// </summary>
+    internal string LastAck => Folder(QueueFolder.Leased);
+
     /// <summary>Returns the paths of a new incarnation.</summary>
     internal static QueueTree New(string root, string name) => new(root, name, RandomSource.Hex(IncarnationLength));
 
@@ -131,8 +136,14 @@ internal enum QueueFolder
     /// <summary>An empty marker znode for each message that is ready again after a lease or a delay.</summary>
     Returned,
 
-    /// <summary>An empty marker znode for each delayed message.</summary>
+    /// <summary>An empty marker znode for each delayed message that has never been delivered.</summary>
     Delayed,
+
+    /// <summary>
+    /// An empty marker znode for each message that is delayed after a delivery. Unlike a reminder for tomorrow it is unfinished work, and
+    /// the separate folder finds it without reading the record of every delayed message.
+    /// </summary>
+    Retrying,
 
     /// <summary>An empty marker znode for each dead letter.</summary>
     Dead,

@@ -19,6 +19,11 @@ internal readonly record struct DeliveryTransition(MessageName Name, VersionedDe
     /// <summary>The limit that applies if the change adds znodes.</summary>
     internal QuotaClass GrowthClass { get; init; } = QuotaClass.Backlog;
 
+    /// <summary>Whether a leased message is deleted on request, which an operator's forced deletion also does.</summary>
+    internal bool IsAck => this is { Before.Record.State: DeliveryState.Leased, To: null, IsExpiry: false };
+
+    private bool IsExpiry { get; init; }
+
     /// <summary>The delivery after the change. Not valid for a deletion.</summary>
     internal VersionedDelivery After => new(Name, Before is { } before ? before.Version + 1 : 0, To!);
 
@@ -35,5 +40,5 @@ internal readonly record struct DeliveryTransition(MessageName Name, VersionedDe
     /// Returns this transition, or the deletion of the message if its TTL has expired and it would not be leased afterwards.
     /// </summary>
     internal DeliveryTransition OrRemovalIfExpired(long now) =>
-        Name.HasExpired(now) && To is not { State: DeliveryState.Leased } ? this with { To = null } : this;
+        Name.HasExpired(now) && To is { State: not DeliveryState.Leased } ? this with { To = null, IsExpiry = true } : this;
 }

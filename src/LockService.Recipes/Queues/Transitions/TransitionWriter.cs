@@ -20,6 +20,7 @@ internal sealed class TransitionWriter(
     LeaseTimers leases,
     QueueInboxes inboxes,
     QueueMetrics metrics,
+    AckTimes ackTimes,
     AuditEvents audit
 )
 {
@@ -89,6 +90,11 @@ internal sealed class TransitionWriter(
                 PastDelivery? last = dead.Deliveries?.LastOrDefault();
                 string id = DeliveryId.MessageId(tree.Incarnation, transition.Name);
                 audit.Report(new DeadLetter(tree.Name, id, dead.DeliveryCount, last?.Owner, last?.Ended != DeliveryEnd.Expired));
+            }
+
+            if (transition.IsAck)
+            {
+                ackTimes.Note(tree);
             }
 
             if (transition.FreesGroup)
