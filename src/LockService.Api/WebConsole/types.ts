@@ -96,7 +96,7 @@ export interface Kind<Item, State = Item, Watched = undefined> {
   show: (state: Timed<State>) => Child;
   /** Creates an additional panel of the detail view. */
   more?: (name: string, page: Page) => (state: State) => Child;
-  actions: (state: State, name: string) => Action[];
+  actions: (state: State, name: string) => (Action | false)[];
 }
 
 export interface Action {
@@ -172,6 +172,7 @@ export interface Metrics {
 export interface Waits {
   waits: Api["WaitReply"][] | null | undefined;
   deadlocks: string[][];
+  stuck: Api["StuckHolderReply"][];
   deadlockedLocks: Set<string>;
   truncated: boolean;
   layouts?: Component[];

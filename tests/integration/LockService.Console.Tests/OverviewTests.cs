@@ -63,7 +63,7 @@ public sealed class OverviewTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Long_wait_is_a_problem_and_is_shown_with_its_holder()
+    public async Task Wait_is_shown_with_its_holder_and_a_stuck_holder_is_a_problem_even_without_a_waiter()
     {
         JsonNode? lease = await fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "hung-job", ttlMs = 600_000 });
         Task<JsonNode?> waiter = fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "next-job", waitMs = 600_000 });
@@ -71,48 +71,67 @@ public sealed class OverviewTests(ConsoleFixture fixture)
         await window.SeeAsync("Held by hung-job");
         await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-stuck");
 
-        await EditAsync(window, "locks/zz-stuck", "locks/zz-stuck", state => state["waiters"]![0]!["waitingMs"] = 420_000);
+        await EditAsync(window, "waits", "waits", waits =>
+        {
+            waits["items"] = new JsonArray();
+            waits["stuck"] = JsonNode.Parse("""[{"kind":"locks","name":"zz-stuck","owner":"hung-job","blockingMs":720000}]""");
+        });
 
-        await SeeProblemAsync(window, "A client has waited 7 min for zz-stuck.");
+        await SeeProblemAsync(window, "The lock zz-stuck is stuck: hung-job has kept other clients out for 12 min.");
         await fixture.Ada.PostAsync("locks/zz-stuck/release", new { leaseId = (string)lease!["leaseId"]! });
         await waiter;
     }
 
     [Fact]
-    public async Task Old_backlog_is_a_problem_only_in_the_queue_that_has_no_consumer()
+    public async Task Stalled_queue_is_a_problem_although_no_message_is_ready_and_an_old_backlog_is_not()
     {
         await fixture.Ada.PostAsync("queues/zz-old-busy/enqueue", new { messages = new[] { new { body = 1 }, new { body = 2 } } });
-        await fixture.Ada.PostAsync("queues/zz-old-busy/dequeue", new { leaseMs = 600_000 });
         await fixture.Ada.PostAsync("queues/zz-old-idle/enqueue", new { body = 1 });
+        await fixture.Ada.PostAsync("queues/zz-old-idle/dequeue", new { leaseMs = 600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
         await EditAsync(window, "queues", "queues?prefix=zz-old", list =>
         {
             Assert.Equal(2, list["items"]!.AsArray().Count);
             list["items"]![0]!["oldestAgeMs"] = 780_000;
-            list["items"]![1]!["oldestAgeMs"] = 780_000;
+            list["items"]![1]!["stalledMs"] = 780_000;
         });
 
         await window.GoAsync("");
 
-        await SeeProblemAsync(window, "zz-old-idle is stalled: 1 message is ready, and the oldest has waited 13 min.");
+        await SeeProblemAsync(window, "zz-old-idle is stalled: no message has been acknowledged for 13 min.");
         await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-old-busy");
     }
 
     [Fact]
-    public async Task Limit_above_80_percent_is_a_problem()
+    public async Task Limit_is_shown_from_50_percent_and_is_a_problem_above_80_percent()
     {
         const string metrics = """
             lockservice_store_names{kind="counters"} 85
             lockservice_store_names{kind="queues"} 80
+            lockservice_store_names{kind="locks"} 7
             lockservice_store_names_limit 100
             """;
         await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada);
-        await ConsoleWindow.See(window.Main.Locator(".entries .meter").First);
 
         await window.Page.RouteAsync("**/metrics", route => route.FulfillAsync(new() { Body = metrics }));
 
         await SeeProblemAsync(window, "Number of counters: 85 % of the limit.");
         await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("Number of queues");
+        await Assertions.Expect(window.Main.Locator(".entries .meter")).ToHaveCountAsync(2);
+    }
+
+    [Fact]
+    public async Task Free_lock_offers_no_force_release_and_a_queue_without_dead_letters_no_redrive()
+    {
+        await fixture.Ada.PostAsync("queues/zz-alive/enqueue", new { body = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync("locks/zz-unused", fixture.Ada);
+        await ConsoleWindow.See(window.Main.Locator(".chip", new() { HasText = "free" }));
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("Force-release");
+
+        await window.GoAsync("queues/zz-alive");
+
+        await window.SeeAsync("Pause…");
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("Redrive");
     }
 
     private static Task SeeProblemAsync(ConsoleWindow window, string text) =>

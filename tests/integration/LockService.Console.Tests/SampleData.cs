@@ -1,3 +1,5 @@
+using LockService.Testing;
+
 namespace LockService.Console.Tests;
 
 /// <summary>The state of an imaginary online shop, so that every view has something to show.</summary>
@@ -60,7 +62,7 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
             "queues/thumbnails/enqueue",
             new { messages = Enumerable.Range(1, 96).Select(image => new { body = new { image } }) }
         );
-        clock.Set(TimeSpan.FromMinutes(7));
+        clock.Set(TimeSpan.FromMinutes(12));
         await WaitAsync("orders:export", "report-1");
         clock.Set(TimeSpan.FromSeconds(40));
         await HoldAsync("stock:reserve", "checkout-1", new { host = "app-1" });
@@ -85,6 +87,14 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
         await WaitAsync("orders:export", "audit-5");
         await WaitAsync("invoices:2026-12", "export-1");
         await WaitAsync("invoices:2026-12", "reminder-3");
+        if (ScreenshotClock.IsOn)
+        {
+            await Eventually.TrueAsync(
+                "a sweep has found the stuck holder",
+                async () => (await ada.GetAsync("waits"))!["stuck"]!.AsArray().Count > 0,
+                TimeSpan.FromMinutes(3)
+            );
+        }
     }
 
     /// <summary>Adds a waiter to <c>orders:export</c>, which causes an event.</summary>

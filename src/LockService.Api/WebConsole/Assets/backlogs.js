@@ -1,4 +1,4 @@
-// The overview's check of queues: the oldest messages, and dead letters.
+// The overview's check of queues: stalls, the oldest messages, and dead letters.
 
 import { h } from "./dom.js";
 import { count, counted, roughly } from "./format.js";
@@ -6,21 +6,10 @@ import { chip, empty, link, loading, panel } from "./parts.js";
 
 /** @import { Api, Check, Child, FirstPage } from "../types.js" */
 
-/** The threshold of the alert QueueStalled. */
-const longStall = 10 * 60_000;
 const maxShown = 4;
 
-/**
- * A queue with only delayed or leased messages has no backlog, however old they are.
- * @param {Api["QueueReply"]} queue
- */
-const backlogAge = (queue) => (queue.ready > 0 ? (queue.oldestAgeMs ?? 0) : 0);
-
 /** @param {Api["QueueReply"]} queue */
-const isStalled = (queue) => queue.leased === 0 && backlogAge(queue) > longStall;
-
-/** @param {Api["QueueReply"]} queue */
-const severityOf = (queue) => (isStalled(queue) ? 2 : 0) + (queue.deadLettered > 0 ? 1 : 0);
+const severityOf = (queue) => (queue.stalledMs ? 2 : 0) + (queue.deadLettered > 0 ? 1 : 0);
 
 /**
  * @param {FirstPage<Api["QueueReply"]>} queues
@@ -29,8 +18,8 @@ const severityOf = (queue) => (isStalled(queue) ? 2 : 0) + (queue.deadLettered >
 export function backlogs(queues) {
   const worst = () =>
     (queues.items ?? [])
-      .filter((queue) => queue.ready + queue.deadLettered > 0)
-      .sort((a, b) => severityOf(b) - severityOf(a) || backlogAge(b) - backlogAge(a));
+      .filter((queue) => queue.oldestAgeMs != null || queue.deadLettered > 0)
+      .sort((a, b) => severityOf(b) - severityOf(a) || (b.oldestAgeMs ?? 0) - (a.oldestAgeMs ?? 0));
 
   return {
     subject: "queues",
@@ -42,7 +31,7 @@ export function backlogs(queues) {
       return panel(
         "Queue backlogs",
         all.length === 0
-          ? empty("No queue has ready messages or dead letters.")
+          ? empty("No queue has due messages or dead letters.")
           : h("ol", { class: "entries" }, all.slice(0, maxShown).map(row)),
         all.length > maxShown && h("p", { class: "about" }, h("a", { href: "#/queues" }, counted(all.length - maxShown, "more queue"))),
         queues.isPartial && h("p", { class: "about" }, `Only the first ${count(queues.items.length)} queues are checked.`),
@@ -55,11 +44,12 @@ export function backlogs(queues) {
 function problemsOf(queue) {
   /** @type {Child[]} */
   const problems = [];
-  if (isStalled(queue)) {
-    const backlog = `${counted(queue.ready, "message is", "messages are")} ready, and the oldest has waited ${roughly(backlogAge(queue))}`;
-    problems.push(["The queue ", link("queues", queue.name), ` is ${queue.paused ? "paused" : "stalled"}: ${backlog}.`]);
-  }
-
+  if (queue.stalledMs)
+    problems.push([
+      "The queue ",
+      link("queues", queue.name),
+      ` is stalled: no message has been acknowledged for ${roughly(queue.stalledMs)}.`,
+    ]);
   if (queue.deadLettered > 0)
     problems.push(["The queue ", link("queues", queue.name), ` has ${counted(queue.deadLettered, "dead letter")}.`]);
   return problems;
@@ -72,6 +62,10 @@ const row = (queue) =>
     { key: queue.name },
     link("queues", queue.name),
     queue.deadLettered > 0 && chip(counted(queue.deadLettered, "dead letter"), "bad"),
-    queue.ready > 0 && chip(`oldest ${roughly(backlogAge(queue))}`, isStalled(queue) ? "bad" : "waits"),
-    h("span", { class: "about" }, `${count(queue.ready)} ready, ${count(queue.leased)} leased${queue.paused ? ", paused" : ""}`),
+    queue.oldestAgeMs != null && chip(`oldest ${roughly(queue.oldestAgeMs)}`, queue.stalledMs ? "bad" : "waits"),
+    h(
+      "span",
+      { class: "about" },
+      `${count(queue.ready)} ready, ${count(queue.leased)} leased, ${count(queue.delayed)} delayed${queue.paused ? ", paused" : ""}`,
+    ),
   );

@@ -1,4 +1,4 @@
-// The overview's check of waits for locks and semaphores. Elections are left out, because a standby is meant to wait for days.
+// The overview's check of stuck holders, deadlocks and waits. Elections are left out, because a standby is meant to wait for days.
 
 import { pathOf, read } from "./api.js";
 import { h } from "./dom.js";
@@ -9,8 +9,6 @@ import { watchWaits } from "./waits.js";
 /** @import { Api, Check, FirstPage } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
-/** The threshold of the alert LongWait. */
-const longWait = 5 * 60_000;
 const maxShown = 4;
 
 /** @typedef {{ kind: string, state: Api["LockReply"] | Api["SemaphoreReply"] }} Contended */
@@ -59,9 +57,7 @@ export function contention(page, semaphores) {
               ],
             ]
           : []),
-        ...longest()
-          .filter((entry) => waitOf(entry) > longWait)
-          .map((entry) => [`A client has waited ${roughly(waitOf(entry))} for `, link(entry.kind, entry.state.name), "."]),
+        ...seen.stuck.slice(0, maxShown).map(describeStuck),
       ];
     },
     render() {
@@ -75,6 +71,14 @@ export function contention(page, semaphores) {
   };
 }
 
+/** @param {Api["StuckHolderReply"]} stuck */
+const describeStuck = ({ kind, name, owner, blockingMs }) => [
+  kind === "once" ? ["The once value ", truncated(name)] : [`The ${kind.slice(0, -1)} `, link(kind, name)],
+  " is stuck: ",
+  truncated(owner),
+  ` has kept other clients out for ${roughly(blockingMs)}.`,
+];
+
 /** @param {Contended} entry */
 const waitOf = ({ state }) => Math.max(...state.waiters.map((waiter) => waiter.waitingMs));
 
@@ -86,7 +90,7 @@ function row(entry) {
     "li",
     { key: `${kind} ${state.name}` },
     link(kind, state.name),
-    chip(`waiting ${roughly(waitOf(entry))}`, waitOf(entry) > longWait ? "bad" : "waits"),
+    chip(`waiting ${roughly(waitOf(entry))}`, "waits"),
     h(
       "span",
       { class: "about" },

@@ -2,16 +2,15 @@
 
 import { h } from "./dom.js";
 import { bytes, count } from "./format.js";
-import { chip, empty, loading, meter, panel } from "./parts.js";
+import { chip, meter, panel } from "./parts.js";
 
 /** @import { Check, Metrics, Series } from "../types.js" */
 
 /** The threshold of the alerts on limits. */
 const nearlyReached = 0.8;
-const maxShown = 4;
 
-/** These kinds of znode belong to queues and configuration keys. Their names mean nothing to a user until one nears its limit. */
-const internalKinds = ["backlogs", "bodies"];
+/** A limit is shown only from this usage on. */
+const shownFrom = 0.5;
 
 /**
  * Each gauge has a second one for its limit, with `_limit` in its name.
@@ -38,26 +37,23 @@ export function limits(metrics) {
         .filter(({ share }) => share > nearlyReached)
         .map(({ title, share }) => `${title}: ${percent(share)} of the limit.`),
     render() {
-      if (metrics.series === undefined) return panel("Limits", loading());
-      if (metrics.series === null) return panel("Limits", empty("The metrics are disabled, or you lack the permission “read service/*”."));
+      const shown = usageOf(metrics.series ?? []).filter(({ share }) => share >= shownFrom);
+      if (shown.length === 0) return null;
       return panel(
         "Limits",
         h(
           "ol",
           { class: "entries" },
-          usageOf(metrics.series)
-            .filter(({ isInternal, share }) => !isInternal || share > nearlyReached)
-            .slice(0, maxShown)
-            .map(({ title, text, share }) =>
-              h(
-                "li",
-                { key: title },
-                h("span", null, title),
-                h("span", { class: "dim" }, text),
-                share > nearlyReached && chip(percent(share), "bad"),
-                meter(1, [share, share > nearlyReached ? "dead" : "used"]),
-              ),
+          shown.map(({ title, text, share }) =>
+            h(
+              "li",
+              { key: title },
+              h("span", null, title),
+              h("span", { class: "dim" }, text),
+              share > nearlyReached && chip(percent(share), "bad"),
+              meter(1, [share, share > nearlyReached ? "dead" : "used"]),
             ),
+          ),
         ),
       );
     },
@@ -80,7 +76,6 @@ function usageOf(series) {
       if (!limit) return [];
       return (byName.get(gauge + unit) ?? []).map(({ labels, value }) => ({
         title: title(labels),
-        isInternal: internalKinds.includes(labels.kind),
         text: `${format(value)} of ${format(limit)}`,
         share: value / limit,
       }));

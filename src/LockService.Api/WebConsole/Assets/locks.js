@@ -125,14 +125,14 @@ export const locks = {
     ),
 
   actions: (lock, name) => [
-    {
+    (lock.held || lock.lockDelayRemainingMs != null) && {
       text: "Force-release…",
       danger: true,
       run: () =>
         change({
           title: `Force-release “${name}”?`,
           text: !lock.held
-            ? "The lock is free now. If a client acquires it before you confirm, that client loses the lock."
+            ? "The lock delay ends immediately. If a client acquires the lock before you confirm, that client loses the lock."
             : `The lock is taken from ${lock.holders.map((holder) => holder.owner).join(", ")} immediately. A holder may keep working until it notices. ${next(lock)}`,
           fields: [reason],
           button: "Force-release lock",

@@ -22,22 +22,24 @@ export function overview(page) {
   const queues = /** @type {FirstPage<Api["QueueReply"]>} */ (firstPage("queues", page));
   const semaphores = /** @type {FirstPage<Api["SemaphoreReply"]>} */ (firstPage("semaphores", page));
   const totals = { Locks: firstPage("locks", page), Counters: firstPage("counters", page), Queues: queues };
-  const checks = [health(page), contention(page, semaphores), backlogs(queues), limits(metrics)];
+  const status = health(page);
+  const others = [contention(page, semaphores), backlogs(queues), limits(metrics)];
 
   return () => [
     heading("Overview"),
-    verdict(checks),
+    verdict([status, ...others]),
     h(
       "div",
       { class: "pair even" },
-      checks.map((check) => check.render()),
+      status.render(),
+      traffic(metrics),
+      others.map((check) => check.render()),
     ),
     h(
       "div",
       { class: "totals" },
       Object.entries(totals).map(([title, first]) => total(title, first)),
     ),
-    traffic(metrics),
   ];
 }
 

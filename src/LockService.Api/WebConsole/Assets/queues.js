@@ -59,6 +59,7 @@ export const queues = {
   status: (queue) => {
     /** @type {Label[]} */
     const labels = queue.paused ? [["paused", "bad"]] : [];
+    if (queue.stalledMs) labels.push(["stalled", "bad"]);
     labels.push([`${count(queue.ready)} ready`]);
     if (queue.deadLettered > 0) labels.push([counted(queue.deadLettered, "dead letter"), "bad"]);
     return labels;
@@ -103,7 +104,7 @@ export const queues = {
           run: (query, send) => send("POST", `${pathOf("queues", name)}/${queue.paused ? "resume" : "pause"}`, { query }),
         }),
     },
-    {
+    queue.deadLettered > 0 && {
       text: "Redrive…",
       run: () =>
         change({

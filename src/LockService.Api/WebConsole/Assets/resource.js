@@ -44,7 +44,7 @@ export function resource(kind, name, page) {
       ],
       kind.isPreview && previewChip(),
       state && kind.status(state, watched).map(([text, tone]) => chip(text, tone)),
-      h("div", { class: "actions" }, state && kind.actions(state, name).map(action)),
+      h("div", { class: "actions" }, state && kind.actions(state, name).map((offered) => offered && action(offered))),
     ),
     content(),
     kind.events && panel("Events", h("p", { class: "about" }, liveness()), eventLog()),
