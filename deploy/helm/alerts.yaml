@@ -1,8 +1,13 @@
 # Prometheus alerting rules for one installation, usable with or without this chart. See docs/operations/monitoring.md.
 # Every selector must begin with the job, which the chart replaces with the namespace and name of its release. Otherwise the metrics of
 # another service or installation could fire or silence an alert.
+#
+# No alert may begin after its cause is over. A rate stays high for its whole window, so it would outlast a "for" delay. A rule on a counter
+# therefore requires that the fault occurred between the last two scrapes ("irate"), and that the series still exists. For a fault that
+# comes and goes, "offset" takes the place of "for", and "keep_firing_for" bridges the gaps.
 groups:
   - name: lockservice
+    interval: 15s
     rules:
       - alert: LockServiceDown
         expr: up{job="lockservice"} == 0
@@ -41,19 +46,25 @@ groups:
 
       - alert: LockServiceFails
         expr: >-
-          sum by (job, namespace, instance) (rate(http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."}[5m]))
-          > 0.01 * sum by (job, namespace, instance) (rate(http_server_request_duration_seconds_count{job="lockservice"}[5m]))
-        for: 5m
+          sum by (job, namespace, instance) (irate(http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."}[3m])
+          and http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."})
+          / sum by (job, namespace, instance) (irate(http_server_request_duration_seconds_count{job="lockservice"}[3m])) > 0.01
+          and sum by (job, namespace, instance) (rate(http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."}[3m] offset 2m))
+          / sum by (job, namespace, instance) (rate(http_server_request_duration_seconds_count{job="lockservice"}[3m] offset 2m)) > 0.01
+        keep_firing_for: 3m
         labels: { severity: critical }
         annotations:
-          summary: "More than 1% of requests to {{ $labels.instance }} fail with 5xx ({{ $value | humanize }} per second)."
+          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail with 5xx."
           runbook_url: docs/operations/troubleshooting.md#lockservicefails
 
       - alert: ZooKeeperSlow
         expr: >-
-          histogram_quantile(0.99,
-          sum by (job, namespace, le, instance) (rate(zookeeper_client_request_duration_seconds_bucket{job="lockservice"}[5m]))) > 0.5
-        for: 5m
+          histogram_quantile(0.99, sum by (job, namespace, le, instance) (
+          irate(zookeeper_client_request_duration_seconds_bucket{job="lockservice"}[3m])
+          and zookeeper_client_request_duration_seconds_bucket{job="lockservice"})) > 0.5
+          and histogram_quantile(0.99, sum by (job, namespace, le, instance) (
+          rate(zookeeper_client_request_duration_seconds_bucket{job="lockservice"}[5m] offset 5m))) > 0.5
+        keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The p99 latency of ZooKeeper requests from {{ $labels.instance }} is {{ $value | humanizeDuration }}."
@@ -62,39 +73,47 @@ groups:
       - alert: LeasesExpire
         expr: >-
           sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[10m]))
-          > 0.1 * sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m]))
-        for: 10m
+          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m])) > 0.1
+          and sum by (job, namespace, kind) (irate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[3m])
+          and lockservice_leases_ended_total{job="lockservice", reason="expired"}) > 0
+          and sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[10m] offset 10m))
+          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m] offset 10m)) > 0.1
+        keep_firing_for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "More than 10% of the leases on {{ $labels.kind }} expire instead of being released."
+          summary: "{{ $value | humanizePercentage }} of the leases on {{ $labels.kind }} expire instead of being released."
           runbook_url: docs/operations/troubleshooting.md#leasesexpire
 
-      # Elections are left out, because a hot standby waits for days. One request waits for at most 10 minutes, and its client then starts
-      # a new wait. The range keeps the alert firing until that wait is long too.
-      - alert: LongWait
+      # The gauges of the next three rules are updated once a minute, so a "for" delay could end on an outdated value. They are absent
+      # while an instance restarts.
+      - alert: LockStuck
         expr: >-
-          max by (job, namespace, kind, name) (max_over_time(lockservice_leases_longest_wait_seconds{job="lockservice", kind!="elections"}[6m]))
-          > 300
+          max by (job, namespace, kind, name) (lockservice_leases_blocking_seconds{job="lockservice"})
+          > 600
+        keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "A client has waited {{ $value | humanizeDuration }} for one of the {{ $labels.kind }}. The console's overview shows the holder."
-          runbook_url: docs/operations/troubleshooting.md#longwait
+          summary: "One holder has kept other clients out for {{ $value | humanizeDuration }}. The console's overview shows which."
+          runbook_url: docs/operations/troubleshooting.md#lockstuck
 
+      # The gauge is absent during a long outage. The second condition gives the consumers time to return after it.
       - alert: QueueStalled
         expr: >-
           max by (job, namespace, name) (lockservice_queues_stalled_seconds{job="lockservice"})
           > 600
+          and max by (job, namespace, name) (lockservice_queues_stalled_seconds{job="lockservice"} offset 2m)
+        keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "A queue has had ready messages but no consumer for {{ $value | humanizeDuration }}. The console's overview shows which."
+          summary: "A queue has had work but no acknowledgement for {{ $value | humanizeDuration }}. The console's overview shows which."
           runbook_url: docs/operations/troubleshooting.md#queuestalled
 
       - alert: DeadLetters
-        expr: sum by (job, namespace) (lockservice_queues_dead{job="lockservice"}) > 0
-        for: 5m
+        expr: sum by (job, namespace) (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"})) > 0
+        keep_firing_for: 2m
         labels: { severity: info }
         annotations:
-          summary: "{{ $value }} messages are dead letters: they reached their delivery limit without being acknowledged."
+          summary: "The number of dead letters is {{ $value | printf `%.0f` }}. The console's overview shows their queues."
           runbook_url: docs/operations/troubleshooting.md#deadletters
 
       - alert: StoreFillsUp
@@ -135,7 +154,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "There are {{ $value }} {{ $labels.kind }}, more than 80% of the limit."
+          summary: "There are {{ $value | printf `%.0f` }} {{ $labels.kind }}, more than 80% of the limit."
           runbook_url: docs/operations/troubleshooting.md#namesrunout
 
       - alert: WaitersRunOut
@@ -148,12 +167,15 @@ groups:
 
   # This group needs the metrics of the ZooKeeper servers and their volumes.
   - name: zookeeper
+    interval: 15s
     rules:
       # A restarted server counts mismatches while it replays its log, so a short burst is normal. A server that has diverged counts them
       # for as long as transactions arrive, and the service writes more than once a second. The severity is only "warning", because an
       # overflowed child version has the same symptom although the servers agree. The runbook tells the two cases apart.
       - alert: ZooKeeperDigestMismatch
-        expr: increase({job="lockservice-zookeeper", __name__=~"digest_mismatches_count(_total)?"}[5m]) > 0
+        expr: >-
+          irate({job="lockservice-zookeeper", __name__=~"digest_mismatches_count(_total)?"}[3m]) > 0
+          and {job="lockservice-zookeeper", __name__=~"digest_mismatches_count(_total)?"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -165,8 +187,10 @@ groups:
         expr: >-
           kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"data-lockservice-zookeeper-[0-9]+"}
           < 0.2 * kubelet_volume_stats_capacity_bytes
-          or predict_linear(kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"data-lockservice-zookeeper-[0-9]+"}[10m], 900) < 0
-        for: 2m
+          or (predict_linear(kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"data-lockservice-zookeeper-[0-9]+"}[10m], 900) < 0
+          and delta(kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"data-lockservice-zookeeper-[0-9]+"}[3m] offset 2m) < 0
+          and idelta(kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"data-lockservice-zookeeper-[0-9]+"}[3m]) < 0)
+        keep_firing_for: 5m
         labels: { severity: critical }
         annotations:
           summary: "ZooKeeper's volume {{ $labels.persistentvolumeclaim }} is more than 80% full, or will be full within 15 minutes."

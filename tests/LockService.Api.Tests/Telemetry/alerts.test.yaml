@@ -79,20 +79,52 @@ tests:
         exp_alerts:
           - exp_labels: { job: lockservice, severity: warning }
             exp_annotations:
-              summary: A queue has had ready messages but no consumer for 25m 0s. The console's overview shows which.
+              summary: A queue has had work but no acknowledgement for 25m 0s. The console's overview shows which.
               runbook_url: docs/operations/troubleshooting.md#queuestalled
 
-  - name: a client waits for a lock again and again and then gets it, while a hot standby waits for days
+  - name: a holder keeps others out, also while the instance restarts, and then releases
     interval: 1m
     input_series:
-      - { series: 'lockservice_leases_longest_wait_seconds{job="lockservice", instance="a", kind="locks"}', values: 0+60x9 0+60x9 0x20 }
-      - { series: 'lockservice_leases_longest_wait_seconds{job="lockservice", instance="a", kind="elections"}', values: 259200+60x40 }
+      - { series: 'lockservice_leases_blocking_seconds{job="lockservice", kind="locks"}', values: 0+60x14 stale 960+60x4 0x20 }
     promql_expr_test:
-      - { expr: 'ALERTS{alertname="LongWait"}', eval_time: 5m, exp_samples: [] }
-      - expr: sum by (kind) (count_over_time(ALERTS{alertname="LongWait", alertstate="firing"}[14m30s]))
+      - { expr: 'ALERTS{alertname="LockStuck"}', eval_time: 10m, exp_samples: [] }
+      - expr: sum by (kind) (count_over_time(ALERTS{alertname="LockStuck", alertstate="firing"}[20m]))
         eval_time: 20m
-        exp_samples: [{ labels: '{kind="locks"}', value: 15 }]
-      - { expr: 'ALERTS{alertname="LongWait"}', eval_time: 30m, exp_samples: [] }
+        exp_samples: [{ labels: '{kind="locks"}', value: 10 }]
+      - { expr: 'ALERTS{alertname="LockStuck"}', eval_time: 24m, exp_samples: [] }
+
+  - name: no alert begins after a brief fault, even if the instance has gone
+    interval: 15s
+    input_series:
+      - { series: 'up{job="lockservice"}', values: 1x160 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="a", http_response_status_code="200"}', values: 0+10x160 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="a", http_response_status_code="503"}', values: 0x40 100+100x6 700x112 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="gone", http_response_status_code="503"}', values: 0x40 100+100x6 stale }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="a", le="0.1"}', values: 0+10x160 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="a", le="1"}', values: 0+10x160 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="a", le="+Inf"}', values: 0+10x40 510+110x6 1180+10x112 }
+      - { series: 'lockservice_leases_ended_total{job="lockservice", reason="expired"}', values: 0x40 100+100x6 700x112 }
+      - { series: 'digest_mismatches_count{job="lockservice-zookeeper"}', values: 0+10x48 480x111 }
+      - { series: 'kubelet_volume_stats_available_bytes{persistentvolumeclaim="data-lockservice-zookeeper-0"}', values: 100x40 92-8x6 44x112 }
+      - { series: 'kubelet_volume_stats_capacity_bytes{persistentvolumeclaim="data-lockservice-zookeeper-0"}', values: 100x160 }
+      # The first count after a long outage precedes the first acknowledgement.
+      - { series: 'lockservice_queues_stalled_seconds{job="lockservice"}', values: 0x8 stale _x60 900x4 0x85 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 40m, exp_samples: [] }
+
+  - name: requests fail every other minute, and the alert stays on and names their share
+    interval: 1m
+    input_series:
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="a", http_response_status_code="200"}', values: 0+7x10 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="a", http_response_status_code="503"}', values: 0 1 1 2 2 3 3 4 4 5 5 }
+    alert_rule_test:
+      - alertname: LockServiceFails
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: lockservice, instance: a, severity: critical }
+            exp_annotations:
+              summary: 12.5% of the requests to a fail with 5xx.
+              runbook_url: docs/operations/troubleshooting.md#lockservicefails
 
   - name: one ZooKeeper server dies, one restarts, and one is cut off from a single instance
     interval: 1m
@@ -189,7 +221,7 @@ tests:
       - { series: 'lockservice_waiters_limit{job="staging"}', values: 10x40 }
       - { series: 'lockservice_leases_ended_total{job="staging", reason="expired"}', values: 0+1x40 }
       - { series: 'lockservice_queues_stalled_seconds{job="staging"}', values: 900x40 }
-      - { series: 'lockservice_leases_longest_wait_seconds{job="staging"}', values: 900x40 }
+      - { series: 'lockservice_leases_blocking_seconds{job="staging"}', values: 900x40 }
       - { series: 'lockservice_zookeeper_server_state{job="staging", state="unreachable"}', values: 1x40 }
       - { series: 'lockservice_queues_dead{job="staging"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="staging"}', values: 9x40 }

@@ -234,11 +234,15 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
             await window.SeeAsync(text);
             if (name == "overview" && ScreenshotClock.IsOn)
             {
-                await Eventually.TrueAsync("the chart shows some traffic", async () =>
-                {
-                    await fixture.Ada.PostAsync("counters/visitors/increment", new { });
-                    return await window.Main.Locator(".spark span").CountAsync() >= 20;
-                }, TimeSpan.FromMinutes(3));
+                await Eventually.TrueAsync(
+                    "the chart shows some traffic",
+                    async () =>
+                    {
+                        await fixture.Ada.PostAsync("counters/visitors/increment", new { });
+                        return await window.Main.Locator(".spark span").CountAsync() >= 20;
+                    },
+                    TimeSpan.FromMinutes(3)
+                );
             }
 
             if (name == "message")
@@ -260,7 +264,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
                 await window.SeeAsync("\"winter-10\"");
             }
 
-            AxeResult? found = rules is null || index >= audited || ScreenshotClock.IsOn ? null : await window.Page.RunAxe(rules);
+            AxeResult? found = rules is null || index >= audited ? null : await window.Page.RunAxe(rules);
             Assert.Empty(
                 found
                     ?.Violations.Where(violation => violation.Impact is "serious" or "critical")

@@ -96,9 +96,9 @@ public sealed class AlertTests : IAsyncLifetime
     private async Task MisuseAsync()
     {
         await CauseAsync("LeasesExpire", () => PostAsync("locks/forgotten/acquire", new { ttlMs = 1000 }));
-        await QuietAsync("LongWait");
+        await QuietAsync("LockStuck");
         await CauseAsync("WaitersRunOut", WaitForLockAsync);
-        await FiresAsync("LongWait", WaitForLockAsync);
+        await FiresAsync("LockStuck", WaitForLockAsync);
 
         await QuietAsync("QueueStalled");
         await FiresAsync("QueueStalled", () => PostAsync("queues/jobs/enqueue", new { body = 1 }));

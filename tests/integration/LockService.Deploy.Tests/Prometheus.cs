@@ -4,11 +4,11 @@ using LockService.Testing;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>A Prometheus that scrapes one instance. It loads the shipped alerts without their <c>for</c> delays, and with one second for their thresholds of several minutes.</summary>
+/// <summary>A Prometheus that scrapes one instance. It loads the shipped alerts without their delays, and with one second for their thresholds of several minutes.</summary>
 internal sealed class Prometheus : IAsyncDisposable
 {
     private const string Script = """
-        sed -E '/^ *for: /d; s/^( *> )[36]00$/\11/' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
+        sed -E '/^ *(for|keep_firing_for|interval): /d; s/ offset [0-9]+m//; s/^( *> )600$/\11/' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
         cat > prometheus.yaml << END
         global: { scrape_interval: 2s, evaluation_interval: 500ms }
         rule_files: [alerts.yaml]
