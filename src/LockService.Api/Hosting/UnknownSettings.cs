@@ -27,6 +27,7 @@ internal static partial class UnknownSettings
         "LOCKSERVICE_CA_FILE",
         "LOCKSERVICE_NAME",
         "LOCKSERVICE_FENCING_TOKEN",
+        "LOCKSERVICE_PERIOD",
         "LOCKSERVICE_MEMBERS",
         "LOCKSERVICE_MESSAGE_ID",
         "LOCKSERVICE_DELIVERY",
