@@ -200,6 +200,8 @@ internal sealed class BaselineScript(Caller caller)
         await FailNextMessageAsync();
         await NowAsync($"POST {Queue}/enqueue", new { body = "leased", groupId = "g" });
         string[] leaseIds = LeasesOf(await NowAndRetryAsync($"POST {Queue}/dequeue", dequeue, "leaseMs"));
+        await NowAsync($"POST {Queue}/enqueue", new { body = "retrying" });
+        await FailNextMessageAsync(HourMs);
         await NowAsync($"POST {Queue}/enqueue", new { body = "returned" });
         await FailNextMessageAsync();
         await NowAsync($"POST {Queue}/enqueue", new { body = "blocked", groupId = "g" });
@@ -230,7 +232,7 @@ internal sealed class BaselineScript(Caller caller)
         Later(201, $"POST {Queue}/enqueue", new { body = "new" }, "messageId", "messageIds");
         Later(200, $"GET {Queue}");
 
-        async Task FailNextMessageAsync()
+        async Task FailNextMessageAsync(int delayMs = 0)
         {
             Answer delivered = await NowAsync($"POST {Queue}/dequeue", dequeue);
             await NowAsync(
@@ -238,7 +240,7 @@ internal sealed class BaselineScript(Caller caller)
                 new
                 {
                     leaseIds = LeasesOf(delivered),
-                    delayMs = 0,
+                    delayMs,
                     reason = "failed",
                 }
             );
