@@ -14,7 +14,7 @@ public sealed class QueueStallTests
         Scenario.RunAsync(async site =>
         {
             (Coordination one, Coordination other) = (site.Start(), site.Start());
-            foreach (string queue in new[] { "abandoned", "hung", "slow", "slow-elsewhere", "paused" })
+            foreach (string queue in (string[])["abandoned", "hung", "slow", "slow-elsewhere", "paused"])
             {
                 await EnqueueAsync(one, queue, 10);
             }

@@ -9,6 +9,8 @@ done &> /dev/null &
 # A loaded test machine can take longer to start than start_period allows.
 sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$REPOSITORY/deploy/compose.yaml" > compose.yaml
 
+# Every container rotates its log.
+[[ $(docker-compose config | sed -n '/^services:/,/^[a-z]/p' | grep -c max-size) == $(docker-compose config --services | wc -l) ]]
 docker-compose up --detach --no-build --pull never
 eventually podman healthcheck run lockservice-lockservice-1
 

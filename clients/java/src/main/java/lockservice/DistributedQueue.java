@@ -38,7 +38,7 @@ public final class DistributedQueue<T> extends Resource {
     /**
      * The number of messages in each state.
      *
-     * @param oldestAgeMs the age of the oldest message that is not a dead letter, or null if there is none
+     * @param oldestAgeMs the longest time since a message first became due, without dead letters, or null if none is due
      */
     public record State(
             String name, long ready, long delayed, long leased, long deadLettered, @Nullable Long oldestAgeMs, boolean paused) {}

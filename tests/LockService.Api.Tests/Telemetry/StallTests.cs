@@ -1,0 +1,48 @@
+using System.Text.Json;
+using LockService.Api.Queues;
+using LockService.Recipes;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Queues;
+using LockService.Store.Sessions;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+using KeyedService = LockService.Api.Tests.Access.KeyedService;
+
+namespace LockService.Api.Tests.Telemetry;
+
+/// <summary>How the API reports the times without progress. The tests of the recipes measure them, in virtual time.</summary>
+public sealed class StallTests(KeyedService service) : IClassFixture<KeyedService>
+{
+    [Theory]
+    [InlineData(9, null)]
+    [InlineData(11, 660_000L)]
+    public void Queue_is_stalled_after_ten_minutes(int minutes, long? stalledMs)
+    {
+        var queue = new QueueState("q", new QueueSettings()) { WithoutProgress = TimeSpan.FromMinutes(minutes) };
+
+        Assert.Equal(stalledMs, queue.ToReply().StalledMs);
+    }
+
+    [Fact]
+    public async Task Holder_is_stuck_after_ten_minutes_and_is_shown_only_to_readers_of_its_lock()
+    {
+        Caller holder = await service.AddAsync("holder", "use locks/*");
+        List<BlockedPeriod> periods = [];
+        foreach ((string name, int minutes) in new[] { ("open-brief", 9), ("open-long", 11), ("secret", 11) })
+        {
+            Answer grant = (await holder.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
+            long now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+            periods.Add(new("locks", name, now, now + (minutes * 60_000)) { Token = grant.Number("fencingToken") });
+        }
+
+        Coordination instance = ((InProcessService)service.Instance).Services.GetRequiredService<Coordination>();
+        ZooKeeperClient store = await instance.Get<SessionManager>().ConnectedAsync(default);
+        await store.CreateAsync("/lockservice/blocking", JsonSerializer.SerializeToUtf8Bytes(periods, JsonSerializerOptions.Web));
+        Caller reader = await service.AddAsync("reader", "read locks/open-*");
+
+        Answer waits = (await reader.GetAsync("/v1/waits")).Expect(200);
+
+        Assert.Equal("""[{"kind":"locks","name":"open-long","owner":"a","blockingMs":660000}]""", waits.Json["stuck"]!.ToJsonString());
+    }
+}
