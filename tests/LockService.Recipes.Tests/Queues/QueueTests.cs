@@ -230,7 +230,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
             TimeSpan found = site.Now;
 
             string delivery = Assert.Single(await queue.PathsAsync(QueueFolder.Deliveries));
-            await Eventually.TrueAsync("the lease has expired", async () => await queue.CountAsync(QueueFolder.Delayed) == 1);
+            await Eventually.TrueAsync("the lease has expired", async () => await queue.CountAsync(QueueFolder.Retrying) == 1);
             site.AssertTook(found, s_shortLease);
             await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
             Assert.Contains(
