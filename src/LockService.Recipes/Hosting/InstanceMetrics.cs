@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Listing;
 using LockService.Store;
+using LockService.Store.Instances;
 using LockService.Store.Quotas;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
@@ -12,6 +13,7 @@ namespace LockService.Recipes.Hosting;
 /// <summary>Gauges for an instance's current usage and limits. They are evaluated only when metrics are collected.</summary>
 internal sealed class InstanceMetrics(
     SessionManager sessions,
+    InstanceRegistry registry,
     QueueStatistics statistics,
     LeaseTable leases,
     StoreQuotas quotas,
@@ -118,7 +120,7 @@ internal sealed class InstanceMetrics(
 
     private IEnumerable<Measurement<T>> Census<T>(Func<QueueStatistics.Finding, T> value)
         where T : struct =>
-        statistics.Last.Select(found =>
+        (registry.IsElected ? statistics.Last : []).Select(found =>
             found.Label.Length == 0
                 ? new Measurement<T>(value(found))
                 : new Measurement<T>(value(found), new KeyValuePair<string, object?>(NameLabels.Tag, found.Label))
