@@ -31,6 +31,7 @@ internal static partial class UnknownSettings
         "LOCKSERVICE_MEMBERS",
         "LOCKSERVICE_MESSAGE_ID",
         "LOCKSERVICE_DELIVERY",
+        "LOCKSERVICE_GROUP_ID",
         "LOCKSERVICE_SCHEDULED_AT",
     ];
 
