@@ -232,19 +232,6 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         {
             await window.GoAsync(view);
             await window.SeeAsync(text);
-            if (name == "overview" && ScreenshotClock.IsOn)
-            {
-                await Eventually.TrueAsync(
-                    "the chart shows some traffic",
-                    async () =>
-                    {
-                        await fixture.Ada.PostAsync("counters/visitors/increment", new { });
-                        return await window.Main.Locator(".spark span").CountAsync() >= 20;
-                    },
-                    TimeSpan.FromMinutes(3)
-                );
-            }
-
             if (name == "message")
             {
                 await window.PressAsync(text);
@@ -275,6 +262,19 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
                 await window.Page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"),
                 $"{name}{suffix} is wider than the window"
             );
+            if (name == "overview" && ScreenshotClock.IsOn)
+            {
+                await Eventually.TrueAsync(
+                    "the chart shows some traffic",
+                    async () =>
+                    {
+                        await fixture.Ada.PostAsync("counters/visitors/increment", new { });
+                        return await window.Main.Locator(".spark span").CountAsync() >= 20;
+                    },
+                    TimeSpan.FromMinutes(3)
+                );
+            }
+
             string screenshot = $"console/{name}{suffix}.png";
             if (
                 ScreenshotClock.IsOn
