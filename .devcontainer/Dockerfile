@@ -3,7 +3,7 @@
 FROM debian:12
 
 COPY --from=mcr.microsoft.com/dotnet/sdk:10.0 /usr/share/dotnet /usr/share/dotnet
-# tests/prerequisites.sh uses micromamba for Node.js 20, Helm, Consul and actionlint, which Debian 12 lacks.
+# tests/prerequisites.sh uses micromamba for Node.js 20, Helm and actionlint, which Debian 12 lacks.
 COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 ENV DOTNET_ROOT=/usr/share/dotnet DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 LANG=C.UTF-8
 

@@ -38,9 +38,6 @@ libc6-dev                /usr/include/stdio.h
 libfaketime              /usr/lib/*/faketime/libfaketimeMT.so.1
 tzdata                   /usr/share/zoneinfo/Etc
 prometheus               promtool
-redis-server             redis-server
-etcd-server              etcd
-etcd-client              etcdctl
 haproxy                  /usr/sbin/haproxy
 nginx-light              /usr/sbin/nginx
 systemd                  systemd-analyze
@@ -133,7 +130,6 @@ if ! command -v npm > /dev/null || ! printf '%s\n' v20.16 "$node_version" | sort
 fi
 
 # The rest is optional: tests/run.sh reports what it has to leave out.
-install_conda consul consul consul=1.7.3 || true
 install_conda helm helm kubernetes-helm || true
 install_conda actionlint actionlint actionlint || true
 fetch_zookeeper || echo "Could not download ZooKeeper 3.9.4 or later." >&2

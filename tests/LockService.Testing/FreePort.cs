@@ -22,7 +22,7 @@ public static class FreePort
     /// </summary>
     /// <remarks>
     /// The reservation has another number, because some servers use their port for both TCP and UDP. It stays within the range, because
-    /// a program with fixed ports, such as Consul in its tutorial, cannot start while one of them is reserved.
+    /// a program with fixed ports cannot start while one of them is reserved.
     /// </remarks>
     private static readonly ConcurrentBag<Socket> s_reservations = [];
 

@@ -11,15 +11,12 @@ namespace LockService.Api.Tests.EndToEnd;
 /// directory. All sections run in order and then in reverse, which shows that none depends on another or on an empty store.
 /// </summary>
 [Trait("Category", "Integration")]
-public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks")
+public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks")
 {
     private const string End = "--end-of-answer--";
 
-    private const string Needs = "<!-- needs ";
-
-    /// <summary>The PATH for the examples: lockctl, Consul if tests/run.sh installed it, and the system's programs.</summary>
-    private static readonly string s_path =
-        $"{AppContext.BaseDirectory}:{Repository.File("artifacts/consul/bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+    /// <summary>The PATH for the examples: lockctl and the system's programs.</summary>
+    private static readonly string s_path = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
 
     /// <summary>Far longer than the slowest example needs. It only stops an example that hangs.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);
@@ -53,9 +50,9 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
     [Fact]
     public async Task Every_tutorial_works_from_beginning_to_end()
     {
-        DocumentSection[] tutorials = [.. Pages("docs/tutorials").Where(HasItsPrograms).SelectMany(DocumentSection.Read)];
+        DocumentSection[] tutorials = [.. Pages("docs/tutorials").SelectMany(DocumentSection.Read)];
 
-        Assert.True(tutorials.Length >= 7, "the tutorials were not found");
+        Assert.True(tutorials.Length >= 4, "the tutorials were not found");
         await CompareAsync(tutorials);
     }
 
@@ -64,14 +61,6 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
             .GetFiles(Repository.File(folder), "*.md", SearchOption.AllDirectories)
             .Select(page => $"{folder}/{Path.GetRelativePath(Repository.File(folder), page)}")
             .Order();
-
-    /// <summary>Checks that the program named in a page's first line, if any, is installed.</summary>
-    private static bool HasItsPrograms(string page)
-    {
-        string first = File.ReadLines(Repository.File(page)).First();
-        return !first.StartsWith(Needs, StringComparison.Ordinal)
-            || s_path.Split(':').Any(folder => File.Exists(Path.Combine(folder, first.Split(' ')[2])));
-    }
 
     private async Task CompareAsync(IEnumerable<DocumentSection> sections)
     {

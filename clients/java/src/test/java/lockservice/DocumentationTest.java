@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles the Java code of the documentation, and runs its programs as processes. */
 class DocumentationTest extends TestService {
     static final Path REPOSITORY = Path.of(System.getProperty("lockservice.repository", "../.."));
-    private static final List<String> PAGES = List.of("clients/java/README.md", "README.md", "docs/tutorials/from-curator.md");
+    private static final List<String> PAGES = List.of("clients/java/README.md", "README.md");
     static final String CLASS_PATH = System.getProperty("java.class.path");
 
     @TempDir
