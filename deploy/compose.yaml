@@ -35,7 +35,7 @@ x-zookeeper-environment: &zookeeper-environment
   ZOO_INIT_LIMIT: 80
   ZOO_SYNC_LIMIT: 4
   ZOO_MAX_CLIENT_CNXNS: 0
-  # Each server keeps an hour of writes. See docs/operations/deployment.md#disk-size.
+  # Each server keeps an hour of writes. See docs/operations/scaling.md#disk-size.
   ZOO_AUTOPURGE_SNAPRETAINCOUNT: 3
   ZOO_AUTOPURGE_PURGEINTERVAL: 1
   ZOO_ADMINSERVER_ENABLED: "false"

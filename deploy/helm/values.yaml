@@ -7,7 +7,7 @@ imagePullSecrets: []
 
 replicas: 2
 resources:
-  # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/deployment.md#cpu.
+  # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/scaling.md#cpu.
   requests: { cpu: 1, memory: 256Mi }
   limits: { memory: 1Gi }
 nodeSelector: {}
@@ -29,7 +29,7 @@ secrets:
   zookeeper: ""
 
 # An Ingress that sends all requests for one resource to the same pod. It needs the HAProxy Kubernetes Ingress Controller; see
-# docs/operations/deployment.md.
+# docs/operations/proxies.md.
 ingress:
   enabled: false
   className: haproxy
@@ -59,10 +59,10 @@ prometheusRule:
 zookeeper:
   # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
   image: zookeeper:3.9.4
-  # The JVM heap size, which determines the storage quotas (docs/reference/limits.md). The pod's memory limit is twice this value.
+  # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md). The pod's memory limit is twice this value.
   heapMegabytes: 1024
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in
-  # docs/operations/deployment.md#disk-size.
+  # docs/operations/scaling.md#disk-size.
   storage: 125Gi
   # Defaults to the cluster's default storage class.
   storageClassName: ""

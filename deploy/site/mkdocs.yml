@@ -51,6 +51,7 @@ validation:
 nav:
   - Home:
       - Overview: index.md
+      - Installation: installation.md
       - All pages: contents.md
   - Tutorials:
       - Run a cron job once per cluster: tutorials/cron-job.md
@@ -76,7 +77,9 @@ nav:
       - Migrating: guides/migrating.md
   - Operations:
       - Deployment: operations/deployment.md
-      - Scaling: operations/scaling.md
+      - ZooKeeper: operations/zookeeper.md
+      - Load balancers and proxies: operations/proxies.md
+      - Sizing and scaling: operations/scaling.md
       - Security: operations/security.md
       - Runbook: operations/runbook.md
       - Monitoring: operations/monitoring.md

@@ -8,7 +8,7 @@ namespace LockService.Api.Tests.Hosting;
 
 public sealed class DiskSizeTests
 {
-    /// <summary>The formula is that of "Disk size" in docs/operations/deployment.md. Sizes are in MiB.</summary>
+    /// <summary>The formula is that of "Disk size" in docs/operations/scaling.md. Sizes are in MiB.</summary>
     [Fact]
     public void Helm_charts_disks_hold_the_default_data_rate_until_the_next_purge()
     {

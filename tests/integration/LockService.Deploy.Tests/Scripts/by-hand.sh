@@ -1,7 +1,7 @@
 trap 'tail -n 15 ./*.log' EXIT
 export no_proxy='*'
 net=127.$((RANDOM % 250 + 1)).$((RANDOM % 250))
-example 'Three instances by hand' | sed "s/net=127.0.1/net=$net/" > example.sh
+example operations/deployment.md 'Three instances by hand' | sed "s/net=127.0.1/net=$net/" > example.sh
 (($(wc -l < example.sh) <= 30))
 ln -s "$SERVICE" lockservice
 

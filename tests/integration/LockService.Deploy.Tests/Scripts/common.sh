@@ -37,7 +37,7 @@ increments_to() {
   eventually prints "\"value\":$1," curl -sS --max-time 60 -X POST "$2/v1/counters/visits/increment" -H "Idempotency-Key: visit-$1" "${@:3}"
 }
 
-# example HEADING: prints the first shell example under that heading in docs/operations/deployment.md.
+# example PAGE HEADING: prints the first shell example under that heading of a page in docs/.
 example() {
-  awk -v heading="## $1" '$0 == heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$REPOSITORY/docs/operations/deployment.md"
+  awk -v heading="^#+ $2$" '$0 ~ heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$REPOSITORY/docs/$1"
 }

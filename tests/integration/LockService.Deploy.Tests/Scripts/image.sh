@@ -8,7 +8,7 @@ prints "$VERSION" podman image inspect --format '{{index .Labels "org.opencontai
 
 # The second container continues with the first container's volume.
 for run in 1 2; do
-  eval "$(example Docker | sed "s/^docker/podman/; s/:8080:/:$PORT:/")"
+  eval "$(example installation.md 'The container' | sed "s/^docker/podman/; s/:8080:/:$PORT:/")"
   eventually podman healthcheck run lockservice
   increments_to $run "http://127.0.0.1:$PORT"
   curl -fsS -o /dev/null "http://127.0.0.1:$PORT/openapi.json"

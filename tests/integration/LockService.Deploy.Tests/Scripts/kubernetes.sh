@@ -33,7 +33,7 @@ done
 "$SERVICE" new-key admin > key
 sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
 ln -s "$REPOSITORY/deploy" deploy
-eval "$(example Kubernetes)"
+eval "$(example operations/deployment.md Kubernetes)"
 
 # A violation of the namespace's pod security level is reported as a warning.
 for values in "$SCRIPTS"/../Values/*.yaml; do
