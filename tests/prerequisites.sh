@@ -43,6 +43,7 @@ nginx-light              /usr/sbin/nginx
 systemd                  systemd-analyze
 openssl                  openssl
 curl                     curl
+jq                       jq
 perl                     perl
 shellcheck               shellcheck'
 

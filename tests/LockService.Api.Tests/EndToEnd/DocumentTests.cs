@@ -36,14 +36,15 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
     {
         DocumentSection quickStart = Assert.Single(DocumentSection.Read("README.md"));
 
-        Assert.Equal(5, quickStart.Examples.Count);
-        (DocumentExample acquire, DocumentExample renew, DocumentExample release) = (
-            quickStart.Examples[0],
-            quickStart.Examples[1],
-            quickStart.Examples[2]
-        );
-        DocumentExample rejected = acquire with { Shown = """{"code":"lock-held", …}""" };
-        quickStart.Examples.AddRange(acquire, rejected, renew, renew, release, acquire, release);
+        Assert.Equal(6, quickStart.Examples.Count);
+        DocumentExample acquire = quickStart.Examples[0];
+        DocumentExample keepId = quickStart.Examples[1];
+        DocumentExample renew = quickStart.Examples[2];
+        DocumentExample release = quickStart.Examples[3];
+
+        // A rejected acquire must report its error, and must not overwrite the saved lease.
+        var rejected = new DocumentExample($"({acquire.Command}) 2>&1 | grep -o 'error: 409'", "error: 409");
+        quickStart.Examples.AddRange(acquire, rejected, keepId, renew, renew, release, acquire, keepId, release);
         await CompareAsync([quickStart]);
     }
 

@@ -6,12 +6,12 @@ namespace LockService.Interop.Tests;
 public sealed class PowerShellTests
 {
     [Fact]
-    public async Task Readme_quick_start_works_although_acquire_is_repeated()
+    public async Task Quick_start_works_although_acquire_is_repeated()
     {
         await using ServiceProcess service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory");
         await service.ReadyAsync();
-        string readme = await File.ReadAllTextAsync(Repository.File("README.md"));
-        string block = readme.Split("```powershell\n")[1].Split("```")[0];
+        string guide = await File.ReadAllTextAsync(Repository.File("docs/guides/clients.md"));
+        string block = guide.Split("```powershell\n")[1].Split("```")[0];
         List<string> lines = [.. block.Replace("localhost:8080", service.Address.Authority, StringComparison.Ordinal).Split('\n')];
         int acquire = lines.FindIndex(line => line.Contains("/acquire", StringComparison.Ordinal));
         lines.Insert(acquire + 1, $$"""try { {{lines[acquire]}} } catch { $_.ErrorDetails.Message }""");
