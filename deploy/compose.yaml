@@ -11,7 +11,7 @@ x-logging: &logging
   options: { max-size: 50m, max-file: "5" }
 
 x-zookeeper: &zookeeper
-  # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
+  # Versions before 3.9.4 can lose acknowledged writes. See docs/operations/zookeeper.md.
   image: zookeeper:3.9.4
   restart: unless-stopped
   logging: *logging

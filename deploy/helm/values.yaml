@@ -57,7 +57,7 @@ prometheusRule:
 
 # A three-server ensemble, which needs three nodes. It is not deployed if settings.ZooKeeper points to your own ensemble.
 zookeeper:
-  # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
+  # Versions before 3.9.4 can lose acknowledged writes. See docs/operations/zookeeper.md.
   image: zookeeper:3.9.4
   # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md). The pod's memory limit is twice this value.
   heapMegabytes: 1024

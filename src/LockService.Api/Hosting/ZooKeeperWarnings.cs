@@ -88,7 +88,7 @@ internal sealed partial class ZooKeeperWarnings(
             1,
             LogLevel.Warning,
             "ZooKeeper at {Server} is version {Version}. Before 3.9.4 it can lose acknowledged writes when servers fail, and two "
-                + "clients can then hold the same lock. See docs/concepts/guarantees.md"
+                + "clients can then hold the same lock. See docs/operations/zookeeper.md"
         )]
         internal static partial void CanLose(ILogger log, ServerName server, Version version);
 
