@@ -72,6 +72,7 @@ nav:
       - Python client: python-client.md
       - TypeScript client: typescript-client.md
       - Go client: go-client.md
+      - Rules of all clients: client-rules.md
       - Examples to copy: examples.md
       - lockctl: guides/lockctl.md
       - Migrating: guides/migrating.md
