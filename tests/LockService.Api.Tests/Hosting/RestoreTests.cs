@@ -61,7 +61,8 @@ public sealed class RestoreTests : IDisposable
         Answer verified = await caller.PostAsync("/v1/locks/report/verify", $$"""{"fencingToken":{{grants[0].Number("fencingToken")}}}""");
         Assert.False((bool)verified.Json["valid"]!);
         Assert.DoesNotContain("worker", (await caller.GetAsync("/v1/groups/team")).Body, StringComparison.Ordinal);
-        Assert.Equal(1, (await caller.GetAsync("/v1/queues/mail")).Number("ready"));
+        Assert.Equal(0, (await caller.GetAsync("/v1/queues/mail")).Number("leased"));
+        Assert.Single((await caller.PostAsync("/v1/queues/mail/dequeue", """{"waitMs":60000}""")).Json["messages"]!.AsArray());
         Assert.All(await AcquireAllAsync(), grant => Assert.DoesNotContain(grants, lost => lost.Text("leaseId") == grant.Text("leaseId")));
 
         Task<Answer[]> AcquireAllAsync() =>

@@ -42,6 +42,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
             $"--LockService:TokenAudience={TokenIssuer.Audience}",
             $"--LockService:SettingsFile={Write("settings.json", """{"Logging:LogLevel:LockService.Api.Guards":"Debug"}""")}",
             $"--LockService:AuditFile={PathOf("audit")}",
+            "--LockService:AuditAllRequests=true",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
             $"--Kestrel:Certificates:Default:KeyPath={PathOf("tls.key")}",
         ];
