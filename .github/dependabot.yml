@@ -6,7 +6,7 @@ updates:
     schedule: { interval: monthly }
     groups: { nuget: { patterns: ["*"] } }
   - package-ecosystem: npm
-    directories: [/clients/typescript, /tests/integration/LockService.Interop.Tests/Clients]
+    directories: [/clients/typescript, /tests/integration/LockService.Integration.Tests/Interop/Clients]
     schedule: { interval: monthly }
     groups: { npm: { patterns: ["*"] } }
   - package-ecosystem: maven

@@ -79,11 +79,15 @@ export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_gcServer=0
 configuration=release
 analyzers=false
 hang_timeout=2h
-# Slowest first, so that both cores stay busy to the end.
-projects='Interop.Tests Api.Tests Cli.Tests FaultTests Console.Tests ZooKeeper.Tests Deploy.Tests'
-for directory in tests/*Tests tests/*/*Tests; do
+# A suite is a project directly in tests/, or one folder of the projects in integration/ and verification/. It is named by its namespace.
+# The slowest come first, so that both cores stay busy to the end.
+integration=Integration.Tests
+faults=Verification.Tests.Faults
+suites="$integration.Interop Api.Tests Cli.Tests $faults $integration.WebConsole ZooKeeper.Tests $integration.Deploy"
+for directory in tests/*.Tests/ tests/*/*.Tests/*/; do
   name=${directory##*/LockService.}
-  [[ " $projects " == *" $name "* ]] || projects+=" $name"
+  name=${name%/}
+  [[ " $suites " == *" ${name/\//.} "* ]] || suites+=" ${name/\//.}"
 done
 
 filter='Category!=Deploy'
@@ -96,14 +100,14 @@ case $mode in
     hang_timeout=15m
     ;;
   faults)
-    projects=FaultTests
+    suites=$faults
     hang_timeout=$((minutes + 45))m
     export LOCKSERVICE_FAULT_MINUTES=$minutes
     [[ -z ${LOCKSERVICE_FAULT_STORE:-} ]] || filter='FullyQualifiedName~Guarantees_hold_under_random_faults'
     ;;
-  simulate) projects=Simulation.Tests ;;
+  simulate) suites=Verification.Tests.Simulation ;;
   deploy)
-    projects=Deploy.Tests
+    suites=$integration.Deploy
     filter='Category!=Long'
     export LOCKSERVICE_PREVIOUS=${LOCKSERVICE_PREVIOUS:-$(git tag --list 'v*' --no-contains HEAD --sort=-version:refname | head -n 1)}
     if [[ -z $LOCKSERVICE_PREVIOUS ]]; then
@@ -151,19 +155,19 @@ if [[ ! -d $jars && $mode != simulate ]]; then
   echo "The fault suite runs on this machine's ZooKeeper. Versions before 3.9.4 can lose acknowledged writes, which the suite reports."
 fi
 
-# Three projects run at a time, and most of their tests start processes. With more tests than this, those processes miss their deadlines.
+# Three suites run at a time, and most of their tests start processes. With more tests than this, those processes miss their deadlines.
 threads=$(nproc)
 
-# test_project NAME [REPORT]: runs one project's tests and prints their output in one piece. REPORT names the log and result files.
+# test_suite NAME [REPORT]: runs one suite's tests and prints their output in one piece. REPORT names the log and result files.
 # shellcheck disable=SC2317 # Called through xargs.
-test_project() {
-  local project=LockService.$1 report=LockService.${2:-$1} status
-  if [[ -d $jars && ($1 == FaultTests || $mode == deploy) ]]; then
+test_suite() {
+  local project=LockService.${1%%.Tests*}.Tests report=LockService.${2:-$1} status
+  if [[ -d $jars && ($1 == "$faults" || $mode == deploy) ]]; then
     export LOCKSERVICE_ZOOKEEPER_JARS=$jars
   fi
   # If this script runs as a background job, SIGINT is ignored, and the programs that tests interrupt would inherit that.
   env --default-signal=INT \
-    dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter" \
+    dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter&FullyQualifiedName~LockService.$1." \
     --results-directory "$results" --logger "trx;LogFileName=$report.trx" --logger 'console;verbosity=minimal' \
     --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini \
     -- "xUnit.MaxParallelThreads=$threads" < /dev/null > "$results/$report.log" 2>&1
@@ -176,17 +180,17 @@ test_project() {
 
 # A fault run keeps dozens of threads busy, which would starve the processes of other tests. So it runs first, and alone.
 status=0
-if [[ " $projects " == *' FaultTests '* ]]; then
-  # In a subshell, because test_project exports the ZooKeeper version for its project.
-  (filter="$filter&FullyQualifiedName~FaultSuiteTests" test_project FaultTests FaultSuite) || status=1
+if [[ " $suites " == *" $faults "* ]]; then
+  # In a subshell, because test_suite exports the ZooKeeper version for its suite.
+  (filter="$filter&FullyQualifiedName~FaultSuiteTests" test_suite "$faults" FaultSuite) || status=1
   filter+='&FullyQualifiedName!~FaultSuiteTests'
-  [[ -z ${LOCKSERVICE_FAULT_STORE:-} ]] || projects=
+  [[ -z ${LOCKSERVICE_FAULT_STORE:-} ]] || suites=
 fi
 
-export -f test_project
-export mode configuration filter results hang_timeout jars threads
+export -f test_suite
+export mode configuration filter results hang_timeout jars threads faults
 # shellcheck disable=SC2016 # The inner shell expands $1.
-xargs -r -n 1 -P 3 bash -c 'test_project "$1"' - <<< "$projects" || status=1
+xargs -r -n 1 -P 3 bash -c 'test_suite "$1"' - <<< "$suites" || status=1
 
 cat "$reports"/{lockctl,faults,faults-embedded,kills,controls,simulation-controls,deploy}.txt 2> /dev/null
 exit "$status"

@@ -25,7 +25,7 @@ ELSEWHERE = {
     "clients/python/README.md": "python-client.md",
     "clients/typescript/README.md": "typescript-client.md",
     "clients/go/README.md": "go-client.md",
-    "tests/verification/LockService.FaultTests/README.md": "fault-tests.md",
+    "tests/verification/LockService.Verification.Tests/Faults/README.md": "fault-tests.md",
     "tests/verification/LockService.Simulation/README.md": "simulation.md",
     "openapi.yaml": "openapi.yaml",
     "deploy/site/site.css": "site.css",

@@ -1,3 +1,0 @@
-using Xunit;
-
-[assembly: Trait("Category", "Integration")]

@@ -1,0 +1,59 @@
+using Xunit;
+
+namespace LockService.Integration.Tests.Deploy;
+
+/// <summary>
+/// Checks the deployment files with the tools that consume them. Tests in the <c>Deploy</c> category need root or take minutes, and run only
+/// with <c>tests/run.sh --deploy</c>.
+/// </summary>
+public sealed class InstallationTests
+{
+    [Fact]
+    public Task Helm_renders_the_chart_and_its_ingress_routes_by_resource() => Shell.RunAsync("chart.sh");
+
+    [Fact]
+    public Task Systemd_accepts_the_unit_and_rates_it_as_hardened() => Shell.RunAsync("unit.sh");
+
+    [Fact]
+    public Task HAProxy_accepts_its_configuration() => Shell.RunAsync("haproxy.sh");
+
+    [Fact]
+    public Task Scripts_pass_shellcheck_and_those_for_users_are_POSIX() => Shell.RunAsync("shellcheck.sh");
+
+    [Fact]
+    public Task GitHub_workflows_pass_actionlint() => Shell.RunAsync("workflows.sh");
+
+    [Fact]
+    public Task Documented_manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
+
+    [Fact]
+    public Task Run_script_starts_ZooKeeper_and_the_service_and_stops_both_on_SIGINT() => Shell.RunAsync("run-script.sh", "prebuilt");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Run_script_builds_and_starts_the_service_in_a_fresh_copy_of_the_repository() => Shell.RunAsync("run-script.sh", "real");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Image_is_small_keeps_its_state_and_reports_health_and_missing_settings() => Shell.RunAsync("image.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Image_cross_compiles_for_arm64() => Shell.RunAsync("image-arm64.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Compose_serves_the_five_calls_and_survives_the_loss_of_any_one_ZooKeeper() => Shell.RunAsync("compose.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Kubernetes_accepts_the_chart_and_its_containers_serve_requests() => Shell.RunAsync("kubernetes.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Debian_package_can_be_installed_run_upgraded_and_purged() => Shell.RunAsync("debian.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Documentation_site_builds() => Shell.RunAsync("site.sh");
+}

@@ -1,0 +1,43 @@
+# Sourced before every script in this directory. A script runs in an empty directory, and processes that it leaves running are killed.
+set -Eeuo pipefail
+trap 'echo "Failed at line $LINENO of ${BASH_SOURCE[0]:-the script}: $BASH_COMMAND" >&2' ERR
+SCRIPTS=$(dirname "${BASH_SOURCE[0]}")
+REPOSITORY=$(cd "$SCRIPTS/../../../../.." && pwd)
+PATH=$REPOSITORY/artifacts/helm/bin:$REPOSITORY/artifacts/actionlint/bin:$REPOSITORY/artifacts/deploy-tools/bin:$PATH:/usr/sbin
+VERSION=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$REPOSITORY/Directory.Build.props")
+export VERSION
+
+# eventually COMMAND...: retries the command until it succeeds, for at most five minutes.
+eventually() {
+  local deadline=$((SECONDS + 300))
+  until "$@"; do
+    ((SECONDS < deadline)) || { echo "Timed out: $*" >&2; return 1; }
+    sleep 0.5
+  done
+}
+
+# prints TEXT COMMAND...: asserts that the command succeeds and that its output contains the text.
+prints() {
+  local output
+  output=$("${@:2}" 2>&1) && [[ $output == *"$1"* ]] && return
+  echo "Expected '$1' from ${*:2}: $output" >&2
+  return 1
+}
+
+# fails_with TEXT COMMAND...: asserts that the command fails and that its output contains the text.
+fails_with() {
+  local output
+  ! output=$("${@:2}" 2>&1) && [[ $output == *"$1"* ]] && return
+  echo "Expected a failure with '$1' from ${*:2}: $output" >&2
+  return 1
+}
+
+# increments_to VALUE URL CURL_OPTION...: increments a counter, retrying with an idempotency key, and expects the given value.
+increments_to() {
+  eventually prints "\"value\":$1," curl -sS --max-time 60 -X POST "$2/v1/counters/visits/increment" -H "Idempotency-Key: visit-$1" "${@:3}"
+}
+
+# example PAGE HEADING: prints the first shell example under that heading of a page in docs/.
+example() {
+  awk -v heading="^#+ $2$" '$0 ~ heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$REPOSITORY/docs/$1"
+}

@@ -1,0 +1,66 @@
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Integration.Tests.Interop;
+
+/// <summary>Tests the Python client with Debian's interpreter, because another one on the PATH would not find httpx and pytest.</summary>
+public sealed class PythonClientTests
+{
+    private const string Python = "/usr/bin/python3";
+
+    [Fact]
+    public Task Pytest_suite_passes() => PytestAsync("not long");
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Unlimited_waits_survive_a_70_second_outage() => PytestAsync("long");
+
+    /// <summary>Runs without a cache, which a clean build would only write and never read.</summary>
+    [Fact]
+    public Task Mypy_finds_no_type_errors() => RunAsync("/usr/bin/mypy", "--cache-dir=/dev/null");
+
+    [Fact]
+    public async Task Package_installs_with_httpx_as_its_only_dependency()
+    {
+        await RunAsync(
+            Python,
+            "-m",
+            "pip",
+            "install",
+            "--no-index",
+            "--no-deps",
+            "--no-build-isolation",
+            "--upgrade",
+            "--target",
+            "installed",
+            "."
+        );
+
+        Assert.Equal(
+            "True ['httpx']\n",
+            await RunAsync(
+                "PYTHONPATH=installed",
+                Python,
+                "-c",
+                """
+                import importlib.metadata, pathlib, re, lockservice
+                typed = pathlib.Path(lockservice.__file__).with_name("py.typed").exists()
+                print(typed, [re.match(r"\w+", requirement)[0] for requirement in importlib.metadata.requires("lockservice")])
+                """
+            )
+        );
+    }
+
+    private static Task<string> PytestAsync(string marker) =>
+        RunAsync(
+            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000",
+            Python,
+            "-m",
+            "pytest",
+            "-m",
+            marker
+        );
+
+    /// <param name="command">Environment variable assignments, followed by a command.</param>
+    private static Task<string> RunAsync(params string[] command) => Tool.RunAsync("env", ["--chdir=python", .. command]);
+}

@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace LockService.Integration.Tests.WebConsole;
+
+/// <summary>
+/// A browser window with the console, driven by visible text. Disposing it fails the test if a script threw or a request left the host.
+/// </summary>
+internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
+{
+    /// <summary>In milliseconds. Generous, so that a loaded machine does not fail a test.</summary>
+    internal const float Deadline = 90_000;
+
+    private readonly ConcurrentQueue<string> _errors = new();
+
+    /// <summary>The paths below <c>/v1/</c>, with their queries, that the console has read. Event streams are not included.</summary>
+    internal ConcurrentQueue<string> Reads { get; } = new();
+
+    internal IPage Page { get; private set; } = null!;
+
+    internal ILocator Main => Page.Locator("main");
+
+    internal ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
+
+    internal async Task OpenAsync(string view, string? key)
+    {
+        context.SetDefaultTimeout(Deadline);
+        if (key is not null)
+        {
+            await context.AddInitScriptAsync($"sessionStorage.setItem('lockservice-key', {JsonSerializer.Serialize(key)})");
+        }
+
+        Page = await context.NewPageAsync();
+        Page.Request += (_, request) => Note(new Uri(request.Url).Host != "127.0.0.1", $"left the host: {request.Url}");
+        Page.Request += (_, request) =>
+        {
+            bool isStream = request.Headers.GetValueOrDefault("accept") == "text/event-stream";
+            if (request.Method == "GET" && !isStream && request.Url.Split("/v1/", 2) is [_, var path])
+            {
+                Reads.Enqueue(path);
+            }
+        };
+        Page.PageError += (_, error) => Note(true, error);
+        // The browser logs every 4xx response as an error. All other errors, including CSP violations, fail the test.
+        Page.Console += (_, message) =>
+            Note(message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal), message.Text);
+        await GoAsync(view);
+    }
+
+    internal Task GoAsync(string view) => Page.GotoAsync($"/console#/{view}");
+
+    /// <summary>Waits until the view has this text somewhere.</summary>
+    internal Task SeeAsync(string text) => See(Main.GetByText(text).First);
+
+    internal static Task See(ILocator what) => Assertions.Expect(what).ToBeVisibleAsync();
+
+    internal Task PressAsync(string button) => Main.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
+
+    /// <summary>Fills in the fields of the open dialog and confirms it.</summary>
+    internal async Task ConfirmAsync(string button, params (string Label, string Value)[] fields)
+    {
+        foreach ((string label, string value) in fields)
+        {
+            await Dialog.GetByLabel(label).FillAsync(value);
+        }
+
+        await Dialog.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await context.DisposeAsync();
+        Assert.Empty(_errors);
+    }
+
+    private void Note(bool isError, string text)
+    {
+        if (isError)
+        {
+            _errors.Enqueue(text);
+        }
+    }
+}

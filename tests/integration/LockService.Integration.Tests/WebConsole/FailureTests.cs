@@ -1,0 +1,46 @@
+using Microsoft.Playwright;
+using Xunit;
+
+namespace LockService.Integration.Tests.WebConsole;
+
+/// <summary>The console's reactions to failures, which the browser injects by replacing responses.</summary>
+[Collection(SharedConsole.Name)]
+public sealed class FailureTests(ConsoleFixture fixture)
+{
+    [Fact]
+    public async Task Confirming_again_after_a_504_does_not_force_release_the_next_holder()
+    {
+        await fixture.Ada.PostAsync("locks/zz-unknown/acquire", new { owner = "stuck", ttlMs = 600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("locks/zz-unknown", fixture.Ada);
+        await window.Page.RouteAsync(
+            url => url.Contains("reason=", StringComparison.Ordinal),
+            async route =>
+            {
+                await route.FetchAsync();
+                await route.FulfillAsync(new() { Status = 504 });
+            },
+            new() { Times = 1 }
+        );
+        await window.PressAsync("Force-release…");
+        await window.ConfirmAsync("Force-release lock", ("Reason", "stuck"));
+        await ConsoleWindow.See(window.Dialog.GetByText("504"));
+        await fixture.Ada.PostAsync("locks/zz-unknown/acquire", new { owner = "next", ttlMs = 600_000 });
+
+        await window.ConfirmAsync("Force-release lock");
+
+        await window.Dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        Assert.True((bool)(await fixture.Ada.GetAsync("locks/zz-unknown"))!["held"]!);
+    }
+
+    [Fact]
+    public async Task List_of_a_preview_that_was_disabled_after_the_page_loaded_explains_the_404()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await window.Page.RouteAsync("**/v1/rate-limits*", route => route.FulfillAsync(new() { Status = 404 }));
+
+        await window.GoAsync("rate-limits");
+
+        await window.SeeAsync("preview");
+        await window.SeeAsync("The feature may be disabled.");
+    }
+}

@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace LockService.Integration.Tests.WebConsole;
+
+/// <summary>The overview's verdict. Responses are edited on their way to the browser, because the real incidents take minutes.</summary>
+[Collection(SharedConsole.Name)]
+public sealed class OverviewTests(ConsoleFixture fixture)
+{
+    [Fact]
+    public async Task Traffic_recovers_from_an_outage_and_counts_routes_with_parameters_but_not_reads()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        int polls = 0;
+        await window.Page.RouteAsync("**/metrics", route =>
+        {
+            int poll = Interlocked.Increment(ref polls);
+            string metrics = $$"""
+                http_server_request_duration_seconds_count{http_request_method="POST",http_route="/v1/locks/{name}/acquire"} {{poll * 1000}}
+                http_server_request_duration_seconds_sum{http_request_method="POST",http_route="/v1/locks/{name}/acquire"} {{poll * 123}}
+                http_server_request_duration_seconds_count{http_request_method="GET",http_route="/v1/waits"} {{poll * 1000}}
+                """;
+            return route.FulfillAsync(new() { Status = poll == 1 ? 503 : 200, Body = metrics });
+        });
+
+        await window.GoAsync("");
+
+        await window.SeeAsync("123 ms");
+    }
+
+    [Fact]
+    public async Task Full_disk_is_a_problem()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await EditAsync(window, "status", "status", status => status["diskFull"] = true);
+
+        await window.GoAsync("");
+
+        await SeeProblemAsync(window, "The disk is full");
+    }
+
+    [Fact]
+    public async Task Each_failed_server_is_a_problem_and_is_still_updated_while_the_instance_is_not_ready()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await EditAsync(window, "status", "status", status => SetEnsemble(status, "leader", "follower", "unreachable"));
+        await window.GoAsync("");
+        await SeeProblemAsync(window, "zk3:2181 is unreachable");
+        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zk2:2181");
+
+        await window.Page.RouteAsync("**/readyz", route => route.FulfillAsync(new() { Status = 503 }));
+        await window.Page.RouteAsync("**/v1/waits*", route => route.FulfillAsync(new() { Status = 503 }));
+        await ConsoleWindow.See(window.Page.GetByText("The data below may be out of date"));
+        await EditAsync(window, "status", "status", status =>
+        {
+            SetEnsemble(status, "no-quorum", "unreachable", "unreachable");
+            status["ready"] = false;
+        });
+
+        await SeeProblemAsync(window, "This instance is not ready");
+        await SeeProblemAsync(window, "zk1:2181 is running, but is not part of a quorum");
+    }
+
+    [Fact]
+    public async Task Wait_is_shown_with_its_holder_and_a_stuck_holder_is_a_problem_even_without_a_waiter()
+    {
+        JsonNode? lease = await fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "hung-job", ttlMs = 600_000 });
+        Task<JsonNode?> waiter = fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "next-job", waitMs = 600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada);
+        await window.SeeAsync("Held by hung-job");
+        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-stuck");
+
+        await EditAsync(window, "waits", "waits", waits =>
+        {
+            waits["items"] = new JsonArray();
+            waits["stuck"] = JsonNode.Parse("""[{"kind":"locks","name":"zz-stuck","owner":"hung-job","blockingMs":720000}]""");
+        });
+
+        await SeeProblemAsync(window, "The lock zz-stuck is stuck: hung-job has kept other clients out for 12 min.");
+        await fixture.Ada.PostAsync("locks/zz-stuck/release", new { leaseId = (string)lease!["leaseId"]! });
+        await waiter;
+    }
+
+    [Fact]
+    public async Task Stalled_queue_is_a_problem_although_no_message_is_ready_and_an_old_backlog_is_not()
+    {
+        await fixture.Ada.PostAsync("queues/zz-old-busy/enqueue", new { messages = new[] { new { body = 1 }, new { body = 2 } } });
+        await fixture.Ada.PostAsync("queues/zz-old-idle/enqueue", new { body = 1 });
+        await fixture.Ada.PostAsync("queues/zz-old-idle/dequeue", new { leaseMs = 600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await EditAsync(window, "queues", "queues?prefix=zz-old", list =>
+        {
+            Assert.Equal(2, list["items"]!.AsArray().Count);
+            list["items"]![0]!["oldestAgeMs"] = 780_000;
+            list["items"]![1]!["stalledMs"] = 780_000;
+        });
+
+        await window.GoAsync("");
+
+        await SeeProblemAsync(window, "zz-old-idle is stalled: no message has been acknowledged for 13 min.");
+        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-old-busy");
+    }
+
+    [Fact]
+    public async Task Limit_is_shown_from_50_percent_and_is_a_problem_above_80_percent()
+    {
+        const string metrics = """
+            lockservice_store_names{kind="counters"} 85
+            lockservice_store_names{kind="queues"} 80
+            lockservice_store_names{kind="locks"} 7
+            lockservice_store_names_limit 100
+            """;
+        await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada);
+
+        await window.Page.RouteAsync("**/metrics", route => route.FulfillAsync(new() { Body = metrics }));
+
+        await SeeProblemAsync(window, "Number of counters: 85 % of the limit.");
+        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("Number of queues");
+        await Assertions.Expect(window.Main.Locator(".entries .meter")).ToHaveCountAsync(2);
+    }
+
+    [Fact]
+    public async Task Free_lock_offers_no_force_release_and_a_queue_without_dead_letters_no_redrive()
+    {
+        await fixture.Ada.PostAsync("queues/zz-alive/enqueue", new { body = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync("locks/zz-unused", fixture.Ada);
+        await ConsoleWindow.See(window.Main.Locator(".chip", new() { HasText = "free" }));
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("Force-release");
+
+        await window.GoAsync("queues/zz-alive");
+
+        await window.SeeAsync("Pause…");
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("Redrive");
+    }
+
+    private static Task SeeProblemAsync(ConsoleWindow window, string text) =>
+        ConsoleWindow.See(window.Main.Locator(".verdict li", new() { HasText = text }));
+
+    private static void SetEnsemble(JsonNode status, params string[] states) =>
+        status["zooKeeper"]!["ensemble"] = new JsonArray([
+            .. states.Select((state, i) => new JsonObject { ["address"] = $"zk{i + 1}:2181", ["state"] = state }),
+        ]);
+
+    /// <summary>From now on, the console's reads of <paramref name="path"/> get an edited copy of the response to <paramref name="source"/>.</summary>
+    private async Task EditAsync(ConsoleWindow window, string path, string source, Action<JsonNode> edit)
+    {
+        JsonNode body = (await fixture.Ada.GetAsync(source))!;
+        edit(body);
+        await window.Page.RouteAsync($"**/v1/{path}*", route =>
+            route.FulfillAsync(new() { ContentType = "application/json", Body = body.ToJsonString() })
+        );
+    }
+}
