@@ -13,6 +13,7 @@ internal sealed record RunOptions
         LockService.Simulation --seed S [--journal FILE]      replay one seed and write its journal
         Both accept [--workload KIND] to run only one workload: locks, lockDelays, elections, semaphores, groups, counters, queues, configuration,
                                expiringCounters, rateLimits, once, transfers, results or mixedQueues
+        LockService.Simulation --scenario TEST                run one test in virtual time in this process, for a debugger
         """;
 
     /// <summary>The total number of client requests to simulate. Default 1,000,000.</summary>

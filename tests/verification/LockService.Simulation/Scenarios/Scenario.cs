@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using System.Text.Json;
 using LockService.Simulation.Runs;
+using Xunit;
 using Xunit.Sdk;
 
 namespace LockService.Simulation.Scenarios;
@@ -9,57 +11,70 @@ namespace LockService.Simulation.Scenarios;
 /// <summary>Runs a test in virtual time, where an hour passes instantly and the machine's speed does not matter.</summary>
 /// <remarks>
 /// Virtual time needs a thread pool with exactly one thread, and xUnit cannot run with such a pool. Each test body (a scenario) is
-/// therefore sent to a shared worker process, which executes the scenarios one at a time.
+/// therefore sent to a worker process. There is at most one worker for each core, and each executes one scenario at a time. A debugger
+/// that is attached to the tests does not stop in a worker; use <see cref="ScenarioDebugger"/> instead.
 /// </remarks>
 internal static class Scenario
 {
     /// <summary>
     /// The real-time limit for one scenario. Most take milliseconds, so a scenario that exceeds it is assumed to be in an endless loop.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 
-    private static readonly SemaphoreSlim s_turn = new(1);
-    private static Process? s_runner;
+    private static readonly SemaphoreSlim s_freeCores = new(Environment.ProcessorCount);
+    private static readonly ConcurrentStack<Process> s_idleWorkers = new();
 
-    /// <summary>Runs a test body in the worker process.</summary>
+    /// <summary>Runs a test body in a worker process.</summary>
     /// <param name="scenario">
     /// The test body, as a lambda. Its captured variables are copied as JSON, so they must be serializable, like a theory's parameters.
     /// </param>
-    /// <exception cref="XunitException">The test failed.</exception>
+    /// <exception cref="XunitException">The test failed. The message ends with the command that debugs it.</exception>
     internal static async Task RunAsync(Func<VirtualSite, Task> scenario)
     {
+        string failure = await (ScenarioDebugger.IsRunning ? ScenarioRunner.RunAsync(scenario) : RunInWorkerAsync(scenario));
+        if (failure.Length == 0)
+        {
+            return;
+        }
+
+        if (TestContext.Current.TestMethod is { } test)
+        {
+            failure += "\n" + ScenarioDebugger.Instructions($"{test.TestClass.TestClassName}.{test.MethodName}");
+        }
+
+        throw new XunitException(failure);
+    }
+
+    /// <returns>The failure message, which is empty if the scenario passed.</returns>
+    private static async Task<string> RunInWorkerAsync(Func<VirtualSite, Task> scenario)
+    {
         string script = JsonSerializer.Serialize(Script.Of(scenario));
-        string? answer;
-        await s_turn.WaitAsync();
+        await s_freeCores.WaitAsync();
+        Process? worker = null;
         try
         {
-            s_runner ??= Start(scenario.Method.Module.Assembly);
-            await s_runner.StandardInput.WriteLineAsync(script);
-            answer = await s_runner.StandardOutput.ReadLineAsync().WaitAsync(s_patience, TimeProvider.System);
-            if (answer is null)
-            {
-                throw new XunitException("The scenario worker process has exited.");
-            }
+            worker = s_idleWorkers.TryPop(out Process? idle) ? idle : StartWorker(scenario.Method.Module.Assembly);
+            await worker.StandardInput.WriteLineAsync(script);
+            string result =
+                await worker.StandardOutput.ReadLineAsync().WaitAsync(s_timeout, TimeProvider.System)
+                ?? throw new IOException("The worker process has exited.");
+            string failure = JsonSerializer.Deserialize<string>(result)!;
+            s_idleWorkers.Push(worker);
+            return failure;
         }
-        catch
+        catch (Exception e) when (e is IOException or TimeoutException or JsonException)
         {
-            s_runner?.Kill();
-            s_runner = null;
-            throw;
+            worker?.Kill();
+            return $"The scenario's worker returned no result: {e.Message}";
         }
         finally
         {
-            s_turn.Release();
-        }
-
-        if (JsonSerializer.Deserialize<string>(answer) is { Length: > 0 } failure)
-        {
-            throw new XunitException(failure);
+            s_freeCores.Release();
         }
     }
 
-    /// <summary>Starts the worker. It exits when its standard input closes, which happens when this process exits.</summary>
-    private static Process Start(Assembly tests)
+    /// <summary>Starts a worker. It exits when its standard input closes, which happens when this process exits.</summary>
+    private static Process StartWorker(Assembly tests)
     {
         ProcessStartInfo start = WorkerProcess.With(ScenarioRunner.Argument, tests.Location);
         start.RedirectStandardInput = true;

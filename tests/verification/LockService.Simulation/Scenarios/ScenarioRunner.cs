@@ -12,15 +12,13 @@ internal static class ScenarioRunner
 
     /// <summary>Reads one <see cref="Script"/> per line, runs it, and prints its failure message, which is empty if it passed.</summary>
     /// <param name="path">The path of the test assembly.</param>
-    internal static async Task<int> RunAsync(string path)
+    internal static async Task<int> ServeAsync(string path)
     {
         Assembly tests = Assembly.LoadFrom(path);
-        // Move to the only thread-pool thread.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (Console.ReadLine() is { } line)
         {
             Script script = JsonSerializer.Deserialize<Script>(line)!;
-            string failure = await RunOneAsync(script.In(tests), null);
+            string failure = await RunAsync(script.In(tests));
             if (failure.Length > 0)
             {
                 failure += $"\nThe journal is in {await RepeatAsync(script, tests)}";
@@ -32,8 +30,12 @@ internal static class ScenarioRunner
         return 0;
     }
 
-    private static async Task<string> RunOneAsync(Func<VirtualSite, Task> scenario, TextWriter? journal)
+    /// <summary>Runs a scenario in this process.</summary>
+    /// <returns>The failure message, which is empty if the scenario passed.</returns>
+    internal static async Task<string> RunAsync(Func<VirtualSite, Task> scenario, TextWriter? journal = null)
     {
+        // Move to the only thread-pool thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var site = new VirtualSite(journal);
         Eventually.Clock = site.Clock;
         try
@@ -56,7 +58,7 @@ internal static class ScenarioRunner
         string file = Repository.File($"artifacts/test-results/{script.Test}.txt");
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         using var journal = new StreamWriter(file);
-        await journal.WriteLineAsync(await RunOneAsync(script.In(tests), journal));
+        await journal.WriteLineAsync(await RunAsync(script.In(tests), journal));
         return file;
     }
 }
