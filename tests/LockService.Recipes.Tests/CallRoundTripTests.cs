@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>The number of consecutive round trips to ZooKeeper that each call takes, with idempotency keys.</summary>
+/// <summary>Tests how many consecutive round trips to ZooKeeper each call with an idempotency key takes.</summary>
 public sealed class CallRoundTripTests
 {
     private const double RoundTripMs = 20;

@@ -12,7 +12,10 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Waiting clients that are suspected to be dead, because their hosts have stopped responding.</summary>
+/// <summary>
+/// Tests how the recipes treat a waiting client that is suspected to be dead, because its host has stopped responding
+/// (<see cref="CallerLiveness"/>).
+/// </summary>
 public sealed class SuspectedCallerTests
 {
     /// <summary>

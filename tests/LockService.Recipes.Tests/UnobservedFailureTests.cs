@@ -8,19 +8,18 @@ using LockService.Store;
 using LockService.Testing;
 using Xunit;
 using Xunit.Runner.InProc.SystemConsole;
+using static LockService.Recipes.Tests.Leases.LockRequests;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>
-/// No task in the recipes may fail unobserved. The runtime reports such failures for the whole process, including calls that other tests
-/// have abandoned, so the scenarios run in a process of their own.
-/// </summary>
+/// <summary>Tests that no task in the recipes fails unobserved.</summary>
+/// <remarks>
+/// The runtime reports such failures for the whole process, including calls that other tests have abandoned, so the scenarios run in a
+/// process of their own.
+/// </remarks>
 public sealed class UnobservedFailureTests
 {
     private const string Argument = "unobserved-failures";
-
-    private static readonly AcquireOptions s_try = new() { Owner = "me" };
-    private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
     [Fact]
     public async Task Lost_replies_shared_dequeues_and_cancellations_leave_no_unobserved_task_exception()

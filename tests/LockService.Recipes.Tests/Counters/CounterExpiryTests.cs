@@ -9,7 +9,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Counters;
 
-/// <summary>Counters with a TTL.</summary>
+/// <summary>Tests the counters of <see cref="CounterRecipe"/> that have a TTL.</summary>
 public sealed class CounterExpiryTests
 {
     private const string Path = "/lockservice/counters/c";

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Counters;
 
-/// <summary>Interoperability with kazoo's Counter on the same znode.</summary>
+/// <summary>Tests that <see cref="CounterRecipe"/> and kazoo's Counter can share a znode.</summary>
 [Trait("Category", "Integration")]
 public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {

@@ -2,34 +2,21 @@ using LockService.Recipes.Counters;
 using LockService.Recipes.Testing;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
 using LockService.Testing;
 using Xunit;
+using static LockService.Recipes.Tests.Counters.CounterCalls;
 
 namespace LockService.Recipes.Tests.Counters;
 
-/// <summary>Setting, listing and removing counters. A removed counter leaves an empty znode, its <em>tombstone</em>, for a while.</summary>
+/// <summary>
+/// Tests how <see cref="CounterRecipe"/> removes a counter, and when the sweep deletes the empty znode that remains
+/// (<see cref="Tombstones"/>).
+/// </summary>
 public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
 
     private static readonly CancellationToken s_never = CancellationToken.None;
-    private static readonly StateCondition s_mustExist = new(Exists: true);
-    private static readonly StateCondition s_mustNotExist = new(Exists: false);
-
-    [Fact]
-    public async Task Set_returns_the_same_state_as_a_later_read()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-
-        CounterState? set = await SetAsync(instance, 5);
-
-        Assert.Equal(set, await instance.Counters.GetAsync("c", s_never));
-        Assert.Equal("5", await instance.TextAsync(Path));
-        CounterState? again = await SetAsync(instance, long.MinValue);
-        Assert.True(again!.Version > set!.Version);
-        Assert.Equal(again, await instance.Counters.GetAsync("c", s_never));
-    }
 
     [Fact]
     public async Task Removed_counter_is_not_found_and_its_znode_version_keeps_counting()
@@ -70,104 +57,6 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         }
 
         Assert.Equal(new IncrementResult(6, 5, InRange: true), await one.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
-    }
-
-    [Fact]
-    public async Task Preconditions_match_only_the_current_state()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        Assert.Null(await SetAsync(instance, 1, s_mustExist));
-        Assert.Null(await SetAsync(instance, 1, new StateCondition(true, [1])));
-        CounterState first = (await SetAsync(instance, 1, s_mustNotExist))!;
-        Assert.Null(await SetAsync(instance, 2, s_mustNotExist));
-        CounterState second = (await SetAsync(instance, 2, new StateCondition(true, [7, first.Version])))!;
-
-        Assert.Null(await SetAsync(instance, 3, new StateCondition(true, [first.Version])));
-        Assert.Equal(RemoveResult.ConditionFailed, await RemoveAsync(instance, new StateCondition(true, [first.Version])));
-        Assert.Equal(second, await instance.Counters.GetAsync("c", s_never));
-
-        Assert.Equal(RemoveResult.Removed, await RemoveAsync(instance, new StateCondition(true, [second.Version])));
-        Assert.Equal(RemoveResult.NotFound, await RemoveAsync(instance, new StateCondition(true, [second.Version])));
-        Assert.NotNull(await SetAsync(instance, 4, s_mustNotExist));
-    }
-
-    [Fact]
-    public async Task Precondition_is_not_evaluated_on_a_stale_cached_version()
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        CounterState first = (await SetAsync(one, 1))!;
-        CounterState second = (await SetAsync(two, 2))!;
-
-        Assert.Null(await SetAsync(one, 3, new StateCondition(true, [first.Version])));
-        Assert.NotNull(await SetAsync(one, 3, new StateCondition(true, [second.Version])));
-    }
-
-    [Fact]
-    public async Task Only_one_of_many_concurrent_sets_on_the_same_version_succeeds()
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        var condition = new StateCondition(true, [(await SetAsync(one, 0))!.Version]);
-
-        CounterState?[] answers = await Task.WhenAll(Enumerable.Range(1, 40).Select(i => SetAsync(i % 2 == 0 ? one : two, i, condition)));
-
-        CounterState winner = Assert.Single(answers.OfType<CounterState>());
-        Assert.Equal(winner, await one.Counters.GetAsync("c", s_never));
-    }
-
-    [Fact]
-    public async Task Concurrent_sets_receive_distinct_versions()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        List<Task<CounterState?>> sets = [];
-        List<Task<IncrementResult>> increments = [];
-        for (int i = 0; i < 50; i++)
-        {
-            sets.Add(SetAsync(instance, i * 10));
-            increments.Add(instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
-        }
-
-        long[] versions = [.. (await Task.WhenAll(sets)).Select(state => state!.Version)];
-        IncrementResult[] results = await Task.WhenAll(increments);
-        Assert.Equal(versions.Distinct().Order(), versions);
-        Assert.Equal(Enumerable.Range(0, 50).Select(i => (i * 10) + 1L), results.Select(result => result.Value));
-    }
-
-    [Fact]
-    public async Task List_pages_through_counters_and_omits_removed_ones()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        foreach (string name in new[] { "b:2", "a", "b:10", "b", "removed", "c" })
-        {
-            await instance.Counters.SetAsync(name, 1, StateCondition.None, s_never);
-        }
-
-        await instance.Counters.RemoveAsync("removed", StateCondition.None, s_never);
-        await instance.Direct.CreateAsync("/lockservice/counters/b:invalid*name", "1"u8.ToArray());
-        await instance.Direct.CreateAsync("/lockservice/counters/b:word", "one"u8.ToArray());
-        await instance.Direct.CreateAsync("/lockservice/counters/b:parent", "1"u8.ToArray());
-        await instance.Direct.CreateAsync("/lockservice/counters/b:parent/child");
-
-        Page<CounterState> all = await instance.Counters.ListAsync("", "", 1_000, s_never);
-        Page<CounterState> first = await instance.Counters.ListAsync("b", "", 2, s_never);
-        Page<CounterState> second = await instance.Counters.ListAsync("b", first.Next!, 2, s_never);
-
-        Assert.Equal(["a", "b", "b:10", "b:2", "c"], all.Items.Select(item => item.Name));
-        Assert.Null(all.Next);
-        Assert.Equal(await instance.Counters.GetAsync("a", s_never), all.Items[0]);
-        Assert.Equal(["b", "b:10"], first.Items.Select(item => item.Name));
-        Assert.Equal("b:10", first.Next);
-        Assert.Equal(["b:2"], second.Items.Select(item => item.Name));
-        Assert.Null(second.Next);
-    }
-
-    [Fact]
-    public async Task List_is_empty_without_counters()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-
-        Assert.Empty((await instance.Counters.ListAsync("", "", 1, s_never)).Items);
     }
 
     [Fact]
@@ -263,11 +152,20 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         Assert.Null(await instance.Direct.ExistsAsync(Path));
     }
 
-    private static Task<CounterState?> SetAsync(TestInstance instance, long value, StateCondition? condition = null) =>
-        instance.Counters.SetAsync("c", value, condition ?? StateCondition.None, s_never);
+    [Fact]
+    public async Task Recreated_counter_has_a_higher_version_than_before()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        CounterState before = (await instance.Counters.GetAsync("c", s_never))!;
+        await instance.Direct.DeleteAsync("/lockservice/counters/c");
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
 
-    private static Task<RemoveResult> RemoveAsync(TestInstance instance, StateCondition? condition = null) =>
-        instance.Counters.RemoveAsync("c", condition ?? StateCondition.None, s_never);
+        CounterState after = (await instance.Counters.GetAsync("c", s_never))!;
+
+        Assert.Equal(before.Value, after.Value);
+        Assert.True(after.Version > before.Version);
+    }
 
     private static Tombstones Sweeper(TestInstance instance, TimeProvider clock) =>
         new("/lockservice/counters", instance.Store, instance.Pipelines, instance.Options, clock);

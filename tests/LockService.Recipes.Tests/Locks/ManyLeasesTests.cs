@@ -1,5 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -9,7 +10,9 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Batch renewal and release of leases of all kinds.</summary>
+/// <summary>
+/// Tests how <see cref="ManyLeases"/> and <see cref="LeaseBatches"/> renew and release many leases of all kinds in one call.
+/// </summary>
 public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>Tests the queue checker itself with handwritten histories, most of which contain one violation.</summary>
+/// <summary>Tests <see cref="QueueChecker"/> itself with handwritten histories, most of which contain one violation.</summary>
 public sealed class QueueCheckerTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(10);

@@ -9,10 +9,11 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>
-/// Producers and consumers on three instances, with consumers that crash, nack, extend or acknowledge late. Meanwhile connections drop,
-/// instances are replaced or killed, and ZooKeeper restarts. <see cref="QueueChecker"/> validates the resulting history.
-/// </summary>
+/// <summary>Tests that <see cref="QueueRecipe"/> leaves a history that <see cref="QueueChecker"/> accepts, under random faults.</summary>
+/// <remarks>
+/// Producers and consumers use three instances, and the consumers crash, nack, extend or acknowledge late. Meanwhile connections drop,
+/// instances are replaced or killed, and ZooKeeper restarts.
+/// </remarks>
 public sealed class QueueHistoryTests(ITestOutputHelper output)
 {
     private const int Consumers = 4 * Site.Instances;

@@ -1,0 +1,103 @@
+using System.Diagnostics.Metrics;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases.Deadlocks;
+
+/// <summary>
+/// Tests how <see cref="BlockingHolders"/> measures the time for which a holder keeps other clients out, across instances.
+/// </summary>
+public sealed class BlockingHoldersTests
+{
+    private static readonly AcquireOptions s_holder = new() { Owner = "stuck", Ttl = TimeSpan.FromHours(1) };
+
+    [Theory]
+    [InlineData(0, 600)]
+    [InlineData(20, 600)]
+    [InlineData(600, 20)]
+    public Task Brief_attempts_at_different_instances_add_up_across_a_restart_until_the_holder_changes(
+        int waitSeconds,
+        int timeoutSeconds
+    ) =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination[] instances = [site.Start(), site.Start()];
+            LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("job", s_holder, default));
+            AcquireOptions attempt = s_holder with { Owner = "next", Wait = TimeSpan.FromSeconds(waitSeconds) };
+            foreach (Coordination instance in instances)
+            {
+                await site.PassAsync(TimeSpan.FromMinutes(2.1));
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), site.Clock);
+                Task<AcquireResult> result = instance.Locks.AcquireAsync("job", attempt, timeout.Token);
+                await site.PassAsync(TimeSpan.FromMinutes(2));
+                Assert.True(result.IsCanceled || await result is AcquireResult.Held);
+                await instance.DisposeAsync();
+            }
+
+            Coordination next = site.Start();
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            BlockingHolder stuck = Assert.Single(await next.Locks.GetBlockingAsync(default));
+            Assert.Equal(("locks", "job", "stuck", 4), (stuck.Kind, stuck.Name, stuck.Owner, (int)stuck.Blocking.TotalMinutes));
+            Assert.Equal(stuck.Blocking.TotalSeconds, BlockingSeconds(next, "locks"));
+            Assert.True(await next.Locks.ReleaseAsync("job", held.LeaseId));
+            await TestInstances.GrantedAsync(next.Locks.AcquireAsync("job", s_holder, default));
+            Assert.Empty(await next.Locks.GetBlockingAsync(default));
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(0, BlockingSeconds(next, "locks"));
+        });
+
+    [Theory]
+    [InlineData("lock", 2)]
+    [InlineData("semaphore", 2)]
+    [InlineData("election", 0)]
+    public Task Wait_in_progress_counts_unless_it_is_a_standby(string kind, int minutes) =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            Lessor lessor = LessorOf(instance, kind);
+            AcquireOptions options = kind == "semaphore" ? s_holder with { Permits = 1, Limit = 1 } : s_holder;
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+            await TestInstances.GrantedAsync(lessor.AcquireAsync("job", options, default));
+
+            Task<AcquireResult> waiting = lessor.AcquireAsync("job", options with { Wait = TimeSpan.FromMinutes(4) }, default);
+            await site.PassAsync(TimeSpan.FromMinutes(3));
+
+            Assert.Equal(minutes, (int)BlockingSeconds(instance, $"{kind}s") / 60);
+            Assert.IsType<AcquireResult.Held>(await waiting);
+        });
+
+    [Fact]
+    public Task Long_holder_of_a_semaphore_blocks_nobody_while_the_other_permit_changes_hands() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            Lessor lessor = LessorOf(instance, "semaphore");
+            AcquireOptions options = s_holder with { Permits = 1, Limit = 2 };
+            await TestInstances.GrantedAsync(lessor.AcquireAsync("seats", options, default));
+            for (int round = 0; round < 3; round++)
+            {
+                LeaseGrant brief = await TestInstances.GrantedAsync(lessor.AcquireAsync("seats", options, default));
+                Assert.IsType<AcquireResult.Held>(await lessor.AcquireAsync("seats", options, default));
+                Assert.True(await lessor.ReleaseAsync(lessor.Find(brief.LeaseId)));
+                await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            }
+
+            Assert.Empty(await instance.Locks.GetBlockingAsync(default));
+        });
+
+    private static Lessor LessorOf(Coordination instance, string kind) =>
+        instance.Get<IServiceProvider>().GetRequiredKeyedService<Lessor>(kind);
+
+    private static double BlockingSeconds(Coordination instance, string kind)
+    {
+        using var gauge = new MetricCollector<double>(instance.Get<Meter>(), "lockservice.leases.blocking");
+        gauge.RecordObservableInstruments();
+        return gauge.GetMeasurementSnapshot().Single(measured => Equals(measured.Tags["kind"], kind)).Value;
+    }
+}

@@ -1,0 +1,159 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases.Deadlocks;
+
+/// <summary>Tests the wait-for graph that <see cref="DeadlockDetector"/> builds, and the deadlocks that it reports.</summary>
+public sealed class DeadlockDetectorTests
+{
+    private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
+
+    [Fact]
+    public Task Deadlock_across_instances_is_reported_as_a_cycle_of_owners() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination there = site.StartWithoutUpkeep();
+            await TestInstances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
+            await TestInstances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
+            Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
+            await site.PassAsync(s_moment);
+
+            _ = there.Locks.AcquireAsync("one", For("b", seconds: 5), default);
+            await site.PassAsync(s_moment);
+
+            Assert.Equal(["a", "b"], Assert.Single((await here.Locks.GetWaitsAsync(_ => true, default)).Deadlocks).Skip(1).Order());
+            Assert.False(first.IsCompleted);
+        });
+
+    [Fact]
+    public Task Plain_queue_is_not_reported_as_a_deadlock() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
+            Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
+            Task<AcquireResult> other = instance.Locks.AcquireAsync("one", For("b", seconds: 60), default);
+            await site.PassAsync(s_moment);
+
+            AcquireResult refused = await instance.Locks.AcquireAsync("one", For("b", seconds: 1), default);
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.IsType<AcquireResult.Held>(refused);
+            Assert.Empty(graph.Deadlocks);
+            Assert.Equal(
+                ["a waits for a, who holds one", "b waits for a, who holds one", "b waits for a, who is before him for one"],
+                graph.Waits.Select(wait =>
+                    $"{wait.Waiter} waits for {wait.Blocker}, who {(wait.Holds ? "holds" : "is before him for")} {wait.Lock}"
+                )
+            );
+            Assert.False(same.IsCompleted || other.IsCompleted);
+        });
+
+    /// <summary>Each letter is a request of a server whose threads share one owner name. The first request holds the lock.</summary>
+    [Theory]
+    [InlineData("aba")]
+    [InlineData("abab")]
+    [InlineData("caba")]
+    [InlineData("cabcab")]
+    public Task Threads_of_several_owners_that_queue_for_one_lock_are_not_reported_as_a_deadlock(string owners) =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            Task<AcquireResult> last = null!;
+            foreach ((int i, char owner) in owners.Index())
+            {
+                last = instance.Locks.AcquireAsync("one", For($"{owner}", seconds: i == owners.Length - 1 ? 5 : 60), default);
+                await site.PassAsync(s_moment);
+            }
+
+            Assert.Empty((await instance.Locks.GetWaitsAsync(_ => true, default)).Deadlocks);
+            Assert.IsType<AcquireResult.Held>(await last);
+        });
+
+    [Fact]
+    public Task Deadlock_is_found_although_its_owners_also_have_other_requests_waiting() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            foreach (string request in (string[])["a one", "b two", "a one", "b two", "a two", "b one"])
+            {
+                _ = instance.Locks.AcquireAsync(request[2..], For(request[..1], seconds: 60), default);
+                await site.PassAsync(s_moment);
+            }
+
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Equal(["a", "b"], Assert.Single(graph.Deadlocks).Skip(1).Order());
+        });
+
+    [Fact]
+    public Task Deadlock_through_an_earlier_waiter_is_detected() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
+            Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
+            await site.PassAsync(s_moment);
+            Task<AcquireResult> again = instance.Locks.AcquireAsync(
+                "page",
+                For("reader", seconds: 5) with
+                {
+                    Mode = LockMode.Shared,
+                },
+                default
+            );
+            await site.PassAsync(s_moment);
+
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Equal(["reader", "writer"], Assert.Single(graph.Deadlocks).Skip(1).Order());
+            Assert.IsType<AcquireResult.Held>(await again);
+            Assert.False(writer.IsCompleted);
+        });
+
+    [Fact]
+    public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            // Many locks make reading the wait-for graph slow, so that owner "a" releases one lock and waits for the other in the middle of
+            // the read. The graph can then show a cycle that never existed.
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 1_000)
+                    .Select(i => TestInstances.GrantedAsync(instance.Locks.AcquireAsync($"a{i}", For("other"), default)))
+            );
+            for (int step = 0; step < 40; step++)
+            {
+                string one = $"one{step}";
+                string two = $"two{step}";
+                LeaseGrant first = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
+                LeaseGrant second = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
+                Task<AcquireResult> waiting = instance.Locks.AcquireAsync(one, For("b", seconds: 1), default);
+                await site.PassAsync(s_moment);
+                Task<WaitGraph> graph = instance.Locks.GetWaitsAsync(_ => true, default);
+                await site.PassAsync(TimeSpan.FromMilliseconds(0.1 * step));
+
+                await instance.Locks.ReleaseAsync(one, first.LeaseId);
+                Task<AcquireResult> next = instance.Locks.AcquireAsync(two, For("a", seconds: 5), default);
+
+                Assert.Empty((await graph).Deadlocks);
+                await TestInstances.GrantedAsync(waiting);
+                await instance.Locks.ReleaseAsync(two, second.LeaseId);
+                await TestInstances.GrantedAsync(next);
+            }
+        });
+
+    private static AcquireOptions For(string owner, int seconds = 0) =>
+        new()
+        {
+            Owner = owner,
+            Ttl = TimeSpan.FromMinutes(5),
+            Wait = TimeSpan.FromSeconds(seconds),
+        };
+}

@@ -1,0 +1,225 @@
+using LockService.Recipes.Elections;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Feeds;
+using LockService.Testing;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+
+namespace LockService.Recipes.Tests.Leases.Reading;
+
+/// <summary>
+/// Tests the event streams that <see cref="LeaseFeed{TEvent}"/> serves: their resynchronization after gaps, and their limits.
+/// </summary>
+public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private readonly Dictionary<Subscription<LeaseEvent>, Queue<LeaseEvent>> _unread = [];
+    private TestInstances _instances = null!;
+
+    public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zooKeeper);
+
+    public async ValueTask DisposeAsync() => await _instances.DisposeAsync();
+
+    [Fact]
+    public async Task Events_missed_during_a_disconnection_are_replaced_by_a_snapshot()
+    {
+        await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
+        await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
+        using Subscription<LeaseEvent> events = await listening.Locks.ListenAsync("report", null, default);
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(events)).Type);
+
+        listening.Proxy.Refuse();
+        listening.Proxy.Cut();
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        listening.Proxy.Admit();
+
+        LeaseEvent resync = await NextAsync(events);
+        Assert.Equal(LeaseEventType.Resync, resync.Type);
+        Assert.Equal(grant.FencingToken, Assert.Single(resync.State!.Holders).FencingToken);
+        await other.Locks.ReleaseAsync("report", grant.LeaseId);
+        Assert.Equal(LeaseEventType.Released, (await NextAsync(events)).Type);
+    }
+
+    [Fact]
+    public Task Lease_that_ends_before_the_listening_instance_reads_it_yields_a_snapshot_instead_of_an_event() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork slow = site.NewNetwork();
+            slow.Latency = TimeSpan.FromMilliseconds(20);
+            Coordination listening = site.Start(network: slow);
+            Coordination other = site.Start();
+            using Subscription<LeaseEvent> locks = await listening.Locks.ListenAsync("e", null, default);
+            using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
+            await locks.ReadAsync(s_patience, default);
+            await elections.ReadAsync(s_patience, default);
+
+            LeaseGrant hold = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
+            await other.Locks.ReleaseAsync("e", hold.LeaseId);
+            Leadership leader = await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
+            await other.Elections.ResignAsync("e", leader.LeaseId);
+
+            Assert.Empty(Assert.Single(await locks.ReadAsync(s_patience, default)).State!.Holders);
+            Assert.Null(Assert.Single(await elections.ReadAsync(s_patience, default)).State!.Leader);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
+            await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("b"), default));
+            Assert.Equal(
+                (LeaseEventType.Acquired, "me"),
+                Assert.Single(await locks.ReadAsync(s_patience, default)) is var held ? (held.Type, held.Owner) : default
+            );
+            Assert.Equal(
+                (ElectionEventType.Elected, "b"),
+                Assert.Single(await elections.ReadAsync(s_patience, default)) is var led ? (led.Type, led.Candidate) : default
+            );
+        });
+
+    [Fact]
+    public Task Lease_stream_reports_its_release_even_if_events_of_another_lease_were_missed() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork slow = site.NewNetwork();
+            slow.Latency = TimeSpan.FromMilliseconds(20);
+            Coordination listening = site.Start(network: slow);
+            Coordination other = site.Start();
+            AcquireOptions shared = s_try with { Mode = LockMode.Shared };
+            LeaseGrant mine = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
+
+            LeaseGrant another = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            await other.Locks.ReleaseAsync("report", another.LeaseId);
+            await other.Locks.ReleaseAsync("report", mine.LeaseId);
+
+            IReadOnlyList<LeaseEvent> told = [];
+            while (told.Count == 0)
+            {
+                told = await events!.ReadAsync(s_patience, default);
+            }
+
+            Assert.Equal((LeaseEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
+        });
+
+    [Fact]
+    public async Task Stream_continues_after_a_session_expiry()
+    {
+        await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
+        await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
+        using Subscription<LeaseEvent> events = await listening.Locks.ListenAsync("report", null, default);
+        await NextAsync(events);
+
+        await listening.KillSessionAsync();
+
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(events)).Type);
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        LeaseEvent acquired = await NextAsync(events);
+        Assert.Equal((LeaseEventType.Acquired, grant.FencingToken), (acquired.Type, acquired.FencingToken));
+    }
+
+    [Fact]
+    public async Task Slow_reader_receives_a_snapshot_instead_of_the_missed_events()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        using Subscription<LeaseEvent> slow = await locks.ListenAsync("report", null, default);
+        using Subscription<LeaseEvent> quick = await locks.ListenAsync("report", null, default);
+        await NextAsync(slow);
+        await NextAsync(quick);
+        for (int seen = 0; seen < 1_100; seen += 2)
+        {
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            Assert.Equal(LeaseEventType.Acquired, (await NextAsync(quick)).Type);
+            await locks.ReleaseAsync("report", grant.LeaseId);
+            Assert.Equal(LeaseEventType.Released, (await NextAsync(quick)).Type);
+        }
+
+        Assert.Equal(LeaseEventType.Resync, (await NextAsync(slow)).Type);
+    }
+
+    [Fact]
+    public async Task Lease_that_ended_during_a_disconnection_is_reported_as_expired()
+    {
+        await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
+        await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
+        LeaseGrant grant = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(grant.LeaseId, default);
+
+        listening.Proxy.Refuse();
+        listening.Proxy.Cut();
+        await other.Locks.ReleaseAsync("report", grant.LeaseId);
+        listening.Proxy.Admit();
+
+        Assert.Equal(LeaseEventType.Expired, (await NextAsync(events!)).Type);
+        Assert.True(events!.IsOver);
+    }
+
+    [Fact]
+    public async Task Stream_can_resume_shortly_after_the_last_listener_has_left()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        string last;
+        using (Subscription<LeaseEvent> events = await locks.ListenAsync("report", null, default))
+        {
+            last = (await NextAsync(events)).Id;
+        }
+
+        await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+
+        using Subscription<LeaseEvent> again = await locks.ListenAsync("report", last, default);
+        Assert.Equal(LeaseEventType.Acquired, (await NextAsync(again)).Type);
+    }
+
+    [Fact]
+    public async Task Streams_beyond_the_limit_are_rejected()
+    {
+        const int allowed = 20;
+        LockRecipe locks = _instances.Start(change: options => options with { MaxWaiters = allowed }).Locks;
+        var open = new List<Subscription<LeaseEvent>>();
+        for (int i = 0; i < allowed; i++)
+        {
+            open.Add(await locks.ListenAsync("report", null, default));
+        }
+
+        await Assert.ThrowsAsync<TooManyWaitersException>(() => locks.ListenAsync("report", null, default));
+
+        open[0].Dispose();
+        open[0].Dispose();
+        open[0] = await locks.ListenAsync("report", null, default);
+        await Assert.ThrowsAsync<TooManyWaitersException>(() => locks.ListenAsync("other", null, default));
+        open.ForEach(events => events.Dispose());
+    }
+
+    [Fact]
+    public async Task Draining_ends_streams()
+    {
+        Coordination instance = _instances.Start();
+        using Subscription<LeaseEvent> events = await instance.Locks.ListenAsync("report", null, default);
+        await NextAsync(events);
+        Task<IReadOnlyList<LeaseEvent>> reading = events.ReadAsync(TimeSpan.FromMinutes(5), default);
+
+        instance.Drain();
+
+        await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the stream ends", reading));
+    }
+
+    private async Task<LeaseEvent> NextAsync(Subscription<LeaseEvent> events)
+    {
+        if (!_unread.TryGetValue(events, out Queue<LeaseEvent>? unread))
+        {
+            _unread.Add(events, unread = new Queue<LeaseEvent>());
+        }
+
+        for (int read = 0; unread.Count == 0; read++)
+        {
+            Assert.True(read < 4, "nothing happens");
+            foreach (LeaseEvent next in await events.ReadAsync(s_patience, default))
+            {
+                unread.Enqueue(next);
+            }
+        }
+
+        return unread.Dequeue();
+    }
+}

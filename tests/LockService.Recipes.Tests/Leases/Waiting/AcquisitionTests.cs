@@ -1,0 +1,234 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+using static LockService.Recipes.Tests.Leases.NetworkFaults;
+
+namespace LockService.Recipes.Tests.Leases.Waiting;
+
+/// <summary>
+/// Tests what <see cref="Acquisition"/> returns and cleans up when a request is cancelled, or ZooKeeper is slow or unavailable.
+/// </summary>
+public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    /// <summary>Options for an instance whose session outlasts the faults in these tests.</summary>
+    private static readonly Func<CoordinationOptions, CoordinationOptions> s_lasting = options =>
+        options with
+        {
+            SessionTimeout = TimeSpan.FromSeconds(60),
+        };
+
+    /// <summary>Long enough for an instance to finish all work that needs no timer.</summary>
+    private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long replies are stalled.</summary>
+    private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    private TestInstances _instances = null!;
+
+    public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zooKeeper);
+
+    public async ValueTask DisposeAsync() => await _instances.DisposeAsync();
+
+    [Fact]
+    public async Task Reported_wait_never_exceeds_the_time_from_request_to_grant()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        long sent = TimeProvider.System.GetTimestamp();
+        Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
+        long waits = TimeProvider.System.GetTimestamp();
+        await _instances.QueueIsAsync("report", 2);
+        TimeSpan waitedAtLeast = TimeProvider.System.GetElapsedTime(waits);
+
+        await locks.ReleaseAsync("report", held.LeaseId);
+        LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
+
+        // The reported wait covers at least the time until the release, and at most the time until the response.
+        Assert.InRange(grant.Waited, waitedAtLeast, TimeProvider.System.GetElapsedTime(sent));
+    }
+
+    [Fact]
+    public Task Reply_latency_is_not_counted_as_waiting_time() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            LockRecipe locks = site.Start(network: network).Locks;
+            LeaseGrant before = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            await locks.ReleaseAsync("report", before.LeaseId);
+            network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
+
+            LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+
+            // A client takes send time + Waited + TTL as the end of its lease. The lease starts before the stalled reply arrives, so
+            // counting the stall in Waited would make the client overestimate its lease.
+            Assert.InRange(grant.Waited, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Waiting_acquire_during_an_outage_fails_at_the_store_deadline(bool noticed) =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            network.Stall(TimeSpan.FromMinutes(1));
+            if (noticed)
+            {
+                network.Refuse(TimeSpan.FromMinutes(1));
+                network.Cut();
+                await Eventually.TrueAsync("the loss is noticed", () => !instance.Status.Connected);
+            }
+
+            TimeSpan called = site.Now;
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.AcquireAsync("report", s_wait, default));
+
+            site.AssertTook(called, TimeSpan.FromSeconds(2.5));
+        });
+
+    [Fact]
+    public Task Waiter_that_times_out_while_ZooKeeper_is_slow_still_gets_a_held_result() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(
+                o => o with { StoreDeadline = TimeSpan.FromSeconds(4), SessionTimeout = TimeSpan.FromSeconds(60) },
+                network
+            );
+            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(4) }, default);
+            await site.Observer.QueueIsAsync("report", 2);
+            // ZooKeeper replies in order, so once this read returns, the instance has also received the reply to the write that queued the
+            // waiter.
+            await instance.Locks.GetAsync("report", default);
+            TimeSpan stalled = site.Now;
+            network.Stall(TimeSpan.FromSeconds(5));
+
+            Assert.IsType<AcquireResult.Held>(await waiting);
+
+            site.AssertTook(stalled, TimeSpan.FromSeconds(5));
+        });
+
+    [Fact]
+    public Task Handover_to_a_cancelled_waiter_is_released() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            using var hangUp = new CancellationTokenSource();
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
+            await site.PassAsync(s_moment);
+            network.StallAtNext(RequestKind.Multi, s_stall);
+            Task<bool> releasing = instance.Locks.ReleaseAsync("report", held.LeaseId);
+            await site.PassAsync(s_moment);
+            Stat handedOver = await site.Observer.HolderAsync("report");
+            Assert.True(handedOver.CreatedZxid > held.FencingToken);
+
+            await hangUp.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+
+            Assert.False(releasing.IsCompleted);
+            Assert.True(await releasing);
+            await site.Observer.QueueIsAsync("report", 0);
+        });
+
+    [Fact]
+    public Task Waiter_cancelled_during_an_outage_is_removed_after_the_reconnect() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(s_lasting, network);
+            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            using var hangUp = new CancellationTokenSource();
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
+            await site.Observer.QueueIsAsync("report", 2);
+            network.Refuse(s_stall);
+            network.Cut();
+
+            await hangUp.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            Assert.Equal(2, (await site.Observer.ContendersAsync("report")).Count);
+
+            await site.Observer.QueueIsAsync("report", 1);
+        });
+
+    [Fact]
+    public Task Waiter_cancelled_before_the_reply_to_its_queueing_write_is_removed() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(s_lasting, network);
+            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            using var hangUp = new CancellationTokenSource();
+            network.StallAtNext(RequestKind.Multi, s_stall);
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
+            await site.Observer.QueueIsAsync("report", 2);
+
+            await hangUp.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            await site.Observer.QueueIsAsync("report", 1);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Waiter_without_a_key_that_cannot_leave_the_queue_reports_an_unknown_outcome(bool drains) =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Coordination cutOff, Coordination healthy) = (site.Start(network: network), site.Start());
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
+            Task<AcquireResult> waiting = cutOff.Locks.AcquireAsync("a", s_bobWait with { Wait = 2 * s_second }, default);
+            await site.PassAsync(s_second);
+            Disconnect(network, 8 * s_second);
+            await healthy.Locks.ReleaseAsync("a", held.LeaseId);
+            if (drains)
+            {
+                cutOff.Drain();
+            }
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
+            Assert.Equal("bob", Assert.Single((await healthy.Locks.GetAsync("a", default)).Holders).Owner);
+            await site.Observer.QueueIsAsync("a", 0);
+        });
+
+    [Fact]
+    public Task Keyed_wait_that_ends_just_before_the_store_deadline_is_rejected_as_held() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.StartDistant(1, latencyMs: 10)[0];
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_bobWait, default));
+            for (int ms = 2_200; ms < 2_500; ms += 15)
+            {
+                AcquireOptions options = Keyed() with { Wait = TimeSpan.FromMilliseconds(ms) };
+                Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("a", options, default));
+            }
+        });
+
+    [Fact]
+    public Task Grant_that_is_revoked_before_it_is_returned_is_not_reported_as_not_applied() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Coordination slow, Coordination other) = (await StartSlowAsync(site, network), site.Start());
+            Task<AcquireResult> asking = slow.Locks.AcquireAsync("l", s_tenMinuteTry, default);
+            await site.Observer.QueueIsAsync("l", 1);
+
+            network.Stall(1.2 * s_second, ProxyDirections.ToClient);
+            await other.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin" });
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => asking);
+        });
+}

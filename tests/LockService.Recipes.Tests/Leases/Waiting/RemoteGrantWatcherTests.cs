@@ -1,0 +1,68 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+
+namespace LockService.Recipes.Tests.Leases.Waiting;
+
+/// <summary>
+/// Tests that <see cref="RemoteGrantWatcher"/> finds the grants that another instance makes, with few requests and despite a gap in its
+/// watch.
+/// </summary>
+public sealed class RemoteGrantWatcherTests
+{
+    [Fact]
+    public Task Release_with_fifty_waiters_causes_no_thundering_herd_of_requests() =>
+        Scenario.RunAsync(async site =>
+        {
+            // This instance runs no background tasks, whose requests would be counted too.
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination here = site.StartWithoutUpkeep(network: network);
+            LockRecipe locks = here.Locks;
+            LockRecipe other = site.Start().Locks;
+            LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
+            using var leaving = new CancellationTokenSource();
+            Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
+            await site.Observer.QueueIsAsync("report", 51);
+            int before = network.Requests;
+
+            await other.ReleaseAsync("report", held.LeaseId);
+            await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
+
+            // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
+            Assert.InRange(network.Requests - before, 1, 12);
+            await leaving.CancelAsync();
+            await site.Observer.QueueIsAsync("report", 1);
+        });
+
+    [Fact]
+    public Task Grant_missed_during_a_watch_gap_is_found_although_the_first_read_fails() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
+            Coordination other = site.Start();
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hourTry, default));
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            int begun = instance.Get<RemoteGrantWatcher>().WatchCount;
+            network.Latency = TimeSpan.FromMilliseconds(5);
+            network.Refuse(TimeSpan.FromSeconds(1));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
+
+            while (instance.Get<RemoteGrantWatcher>().WatchCount == begun)
+            {
+                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+            }
+
+            network.Stall(TimeSpan.FromSeconds(5));
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+
+            Assert.True(waiting.IsCompleted);
+        });
+}

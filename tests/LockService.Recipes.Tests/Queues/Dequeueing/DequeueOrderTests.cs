@@ -1,0 +1,164 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Dequeueing;
+
+/// <summary>
+/// Tests that an instance that has cached the head of a queue (<see cref="ReadyWindow"/>) delivers the same message as an instance that has
+/// just started.
+/// </summary>
+public sealed class DequeueOrderTests
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData("group", false, 0)]
+    [InlineData("group", true, 0)]
+    [InlineData("group", true, 100)]
+    [InlineData(null, false, 0)]
+    [InlineData(null, true, 0)]
+    public Task Higher_priority_from_another_instance_overtakes_a_cached_message(string? group, bool isEnqueuedLast, int pauseMs) =>
+        Scenario.RunAsync(async site =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (site.Start().Queues, site.Start().Queues);
+            await EnqueueAsync(a, Message(0));
+            await DequeueAsync(b);
+            Func<Task>[] enqueues = [() => EnqueueAsync(a, Message(1, group, priority: 5)), () => EnqueueAsync(b, Message(2, group))];
+            foreach (Func<Task> enqueue in isEnqueuedLast ? enqueues.Reverse() : enqueues)
+            {
+                await enqueue();
+            }
+
+            await site.PassAsync(TimeSpan.FromMilliseconds(pauseMs));
+
+            Assert.Equal(1, TestMessages.Number(await DequeueAsync(b)));
+        });
+
+    [Fact]
+    public Task Higher_priority_overtakes_a_cached_message_of_its_group_on_one_instance() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await EnqueueAsync(queues, Message(0), Message(2, "group"));
+            await DequeueAsync(queues);
+
+            await EnqueueAsync(queues, Message(1, "group", priority: 5));
+
+            Assert.Equal(1, TestMessages.Number(await DequeueAsync(queues)));
+        });
+
+    [Theory]
+    [InlineData("nack", 0, 0)]
+    [InlineData("ack", 0, 1)]
+    [InlineData("priority", 0, 3)]
+    [InlineData("priority", 1, 3)]
+    public Task Message_that_became_ready_overtakes_a_cached_message(string how, int changedAt, int expected) =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe changing = instances[changedAt];
+            IReadOnlyList<string> ids = await EnqueueAsync(instances[0], Message(0, "group"), Message(1, "group"), Message(2), Message(3));
+            LeasedMessage first = await DequeueAsync(instances[1]);
+
+            await (
+                how switch
+                {
+                    "nack" => changing.NackAsync("q", [first.LeaseId], TimeSpan.Zero, default),
+                    "ack" => changing.AckAsync("q", [first.LeaseId], default),
+                    _ => (Task)changing.Messages.ChangeAsync("q", ids[3], null, priority: 9, null, default),
+                }
+            );
+
+            Assert.Equal(expected, TestMessages.Number(await DequeueAsync(instances[1])));
+        });
+
+    [Fact]
+    public Task Dequeue_from_the_cache_takes_one_round_trip_while_another_instance_enqueues_without_priorities() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe consumer = site.StartDistant(1, latencyMs: 10)[0].Queues;
+            await EnqueueAsync(consumer, Message(0), Message(1));
+            await DequeueAsync(consumer);
+            await EnqueueAsync(site.Start().Queues, Message(2));
+            TimeSpan start = site.Now;
+
+            await DequeueAsync(consumer);
+
+            Assert.InRange(site.Now - start, TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(39));
+        });
+
+    [Fact]
+    public Task Long_backlog_of_a_blocked_group_does_not_hold_up_other_messages_and_is_read_only_once() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe a = site.Start().Queues;
+            QueueRecipe b = site.StartDistant(1, latencyMs: 10)[0].Queues;
+            for (int from = 0; from < 11_500; from += 100)
+            {
+                await EnqueueAsync(a, [.. Enumerable.Range(from, 100).Select(number => Message(number, "busy"))]);
+            }
+
+            await DequeueAsync(b);
+            Assert.Empty(await b.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await EnqueueAsync(a, Message(-1, priority: 9), Message(-2), Message(-3, "other"));
+            IReadOnlyList<LeasedMessage> others = await b.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, default);
+            Assert.Equal([-1, -2, -3], others.Select(TestMessages.Number));
+
+            // A nack at another instance empties the cache.
+            await a.NackAsync("q", [others[1].LeaseId], TimeSpan.Zero, default);
+            TimeSpan start = site.Now;
+            Assert.Equal(-2, TestMessages.Number(await DequeueAsync(b)));
+            Assert.InRange((site.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);
+        });
+
+    [Fact]
+    public Task Group_with_more_messages_than_the_cache_holds_is_delivered_completely_and_in_order() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            for (int from = 0; from < 300; from += 100)
+            {
+                await EnqueueAsync(
+                    queues,
+                    [.. Enumerable.Range(from, 100).Select(number => Message(number, "group", number < 250 ? 1 : 0))]
+                );
+            }
+
+            for (int number = 0; number < 300; number++)
+            {
+                LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, default));
+                Assert.Equal(number, TestMessages.Number(message));
+                await queues.AckAsync("q", [message.LeaseId], default);
+            }
+        });
+
+    [Fact]
+    public Task Messages_that_do_not_fit_into_a_response_are_the_next_at_another_instance() =>
+        Scenario.RunAsync(async site =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (site.StartDistant(1, latencyMs: 30)[0].Queues, site.Start().Queues);
+            List<string> ids = [];
+            for (int i = 0; i < 22; i++)
+            {
+                ids.AddRange(await b.EnqueueAsync("q", [new NewMessage(new byte[250_000])], null, default).IdsAsync());
+            }
+
+            IReadOnlyList<LeasedMessage> first = await a.DequeueAsync("q", 20, TimeSpan.Zero, TimeSpan.FromHours(1), default);
+            IReadOnlyList<LeasedMessage> second = await b.DequeueAsync("q", 20, TimeSpan.Zero, TimeSpan.FromHours(1), default);
+
+            Assert.Equal(16, first.Count);
+            Assert.Equal(ids, first.Concat(second).Select(message => message.MessageId));
+        });
+
+    private static NewMessage Message(int number, string? group = null, int priority = 0) =>
+        new(TestMessages.Bodies(number)[0]) { GroupId = group, Priority = priority };
+
+    private static Task<IReadOnlyList<string>> EnqueueAsync(QueueRecipe queues, params NewMessage[] messages) =>
+        queues.EnqueueAsync("q", messages, null, default).IdsAsync();
+
+    private static async Task<LeasedMessage> DequeueAsync(QueueRecipe queues) =>
+        Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+}

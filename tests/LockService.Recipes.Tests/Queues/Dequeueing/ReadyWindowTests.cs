@@ -1,0 +1,165 @@
+using System.Runtime.CompilerServices;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Transitions;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Dequeueing;
+
+/// <summary>Tests <see cref="ReadyWindow"/>, an instance's cache of the ready messages at the head of a queue.</summary>
+/// <remarks>
+/// Most tests create their own window, which learns of a write only when the test reports it. A <em>return</em> is a write that makes a
+/// message ready again, such as a nack.
+/// </remarks>
+public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
+    private readonly QueueInbox _inbox = new();
+
+    [Fact]
+    public async Task Own_nack_reported_after_a_refresh_does_not_hide_a_nack_by_another_instance()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
+        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, TimeSpan.FromMinutes(5), default);
+        await instance.Queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, default);
+        ReadyWindow window = await OpenAsync(instance);
+        QueueTree tree = window.Tail!.Tree;
+
+        _inbox.Post(
+            new QueueUpdate.Returned(tree.Incarnation, [], [], (await instance.Direct.ExistsAsync(tree.Returns))!.Value.ModifiedZxid)
+        );
+        MessageName first = Assert.Single(await TakeAsync(instance, window)).Name;
+        await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, default);
+        await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
+
+        Assert.Contains(await TakeAsync(instance, window), message => message.Name != first);
+    }
+
+    [Fact]
+    public async Task Return_queued_before_a_reset_does_not_bring_back_a_deleted_message()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+        ReadyWindow window = await OpenAsync(instance);
+        QueueTree tree = window.Tail!.Tree;
+        var leader = new DeliveryRecord
+        {
+            State = DeliveryState.Returned,
+            Secret = "",
+            BlocksGroup = true,
+        };
+        var deleted = new MessageName(0, 7, 0);
+        Stat returned = await instance.Direct.SetDataAsync(tree.Returns, default, -1);
+        _inbox.Post(
+            new QueueUpdate.Returned(
+                tree.Incarnation,
+                [new ReadyMessage(deleted, new VersionedDelivery(deleted, 1, leader))],
+                [],
+                returned.ModifiedZxid
+            )
+        );
+
+        // Write the Returns znode without reporting it, as if another instance had made a message ready again. The refresh then discards
+        // the window's cached messages.
+        await instance.Direct.SetDataAsync(tree.Returns, default, -1);
+        await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
+
+        Assert.NotEqual(deleted, Assert.Single(await TakeAsync(instance, window)).Name);
+    }
+
+    [Fact]
+    public async Task Queued_updates_do_not_retain_bodies_without_bound()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+        ReadyWindow window = await OpenAsync(instance);
+
+        WeakReference[] bodies = [.. Enumerable.Range(1, 100).Select(number => Enqueued(window, number))];
+        GC.Collect();
+
+        Assert.InRange(bodies.Count(body => body.IsAlive), 0, 16);
+        GC.KeepAlive(window);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference Enqueued(ReadyWindow window, int number)
+    {
+        byte[] body = new byte[256 * 1024];
+        _inbox.Post(
+            new QueueUpdate.Enqueued(
+                window.Tail!.Tree.Incarnation,
+                [new EnqueuedMessage(new MessageName(0, number, 0), new(body, 0, null, null), TimeSpan.Zero, null)],
+                0
+            )
+        );
+        return new WeakReference(body);
+    }
+
+    [Fact]
+    public async Task Delayed_enqueue_queued_before_a_reset_does_not_hide_a_message_that_is_ready_by_now()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        string id = (await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default))[0];
+        string incarnation = id[..QueueTree.IncarnationLength];
+        MessageName name = DeliveryId.MessageOf(incarnation, id)!.Value;
+        _inbox.StartCollecting();
+        _inbox.Post(
+            new QueueUpdate.Enqueued(
+                incarnation,
+                [new EnqueuedMessage(name, new(default, 0, null, null), TimeSpan.FromMilliseconds(1), null)],
+                0
+            )
+        );
+
+        ReadyWindow window = await OpenAsync(instance);
+
+        Assert.Equal(name, Assert.Single(await TakeAsync(instance, window)).Name);
+    }
+
+    [Fact]
+    public Task Ready_message_that_the_cache_lacks_is_delivered_within_a_minute() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            string lease = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default)).LeaseId;
+            await queues.AckAsync("q", [lease], default);
+            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
+
+            await site.Observer.CreateAsync(
+                tree.Message(DeliveryId.Parse(lease)!.Value.Message),
+                TestMessages.Bodies(1)[0],
+                CreateMode.Persistent
+            );
+
+            Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(1), s_lease, default));
+        });
+
+    private async Task<ReadyWindow> OpenAsync(TestInstance instance)
+    {
+        QueueStore store = instance.Get<QueueStore>();
+        var window = new ReadyWindow(new CachedQueue("q", store), _inbox, instance.Get<TtlTimers>(), store);
+        Assert.True(await window.RefreshAsync(instance.Sessions.Current, latest: true, default));
+        return window;
+    }
+
+    private static async Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window)
+    {
+        List<ReadyMessage> taken = window.Take(9, out int? toLoad);
+        while (toLoad is { } priority)
+        {
+            Assert.True(await window.LoadAsync(instance.Sessions.Current, priority, default));
+            taken.AddRange(window.Take(9, out toLoad));
+        }
+
+        return taken;
+    }
+}

@@ -1,0 +1,166 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
+
+namespace LockService.Recipes.Tests.Queues.Expiry;
+
+/// <summary>
+/// Tests that <see cref="DelayTimers"/> ends a delay on time, regardless of wall clocks and of the instance that started the delay.
+/// </summary>
+public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    private static readonly CancellationToken s_never = CancellationToken.None;
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public Task Wall_clock_error_of_an_hour_affects_no_delay_or_ttl(int hours) =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination right = site.Start();
+            await using var wrong = new Coordination(
+                site.Options(),
+                new FaultyClock(site.Clock)
+                {
+                    WallClockError = TimeSpan.FromHours(hours),
+                    MonotonicOffset = TimeSpan.FromHours(Math.Abs(hours)),
+                },
+                NullLoggerFactory.Instance
+            );
+            await Eventually.TrueAsync("both are there", async () =>
+                await wrong.Queues.GetAsync("q", s_never) is null && await right.Queues.GetAsync("q", s_never) is null
+            );
+            await wrong.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromSeconds(2) }], null, s_never);
+            TimeSpan begin = site.Now;
+            await wrong.Queues.EnqueueAsync("short", [Message(2) with { TimeToLive = TimeSpan.FromSeconds(2) }], null, s_never);
+            await wrong.Queues.EnqueueAsync("long", [Message(3) with { TimeToLive = TimeSpan.FromMinutes(2) }], null, s_never);
+
+            IReadOnlyList<LeasedMessage> delayed = await right.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(2), s_lease, s_never);
+
+            // An error of an hour in either direction would fail one of these assertions.
+            Assert.Equal(1, TestMessages.Number(Assert.Single(delayed)));
+            Assert.InRange(site.Now - begin, TimeSpan.FromSeconds(2), s_late + TimeSpan.FromSeconds(2));
+            await site.PassAsync(s_late);
+            Assert.Empty(await right.Queues.DequeueAsync("short", 1, TimeSpan.Zero, s_lease, s_never));
+            Assert.Single(await right.Queues.DequeueAsync("long", 1, TimeSpan.Zero, s_lease, s_never));
+        });
+
+    [Fact]
+    public Task Delay_timers_of_messages_purged_by_another_instance_are_pruned_while_a_valid_timer_fires_on_time() =>
+        Scenario.RunAsync(async site =>
+        {
+            (Coordination instance, QueueRecipe other) = (site.Start(), site.Start().Queues);
+            NewMessage[] hundred = [.. Enumerable.Range(0, 100).Select(i => Message(i) with { Delay = TimeSpan.FromHours(1) })];
+            await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
+            TimeSpan begin = site.Now;
+
+            for (int round = 0; round < 40; round++)
+            {
+                await instance.Queues.EnqueueAsync("q", hundred, null, s_never);
+                Assert.Equal(100, await other.Messages.PurgeAsync("q", MessageState.Delayed, null, s_never));
+                Assert.InRange(instance.Get<DelayTimers>().Count, 1, 1_100);
+            }
+
+            Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
+            // The "kept" message must become ready after exactly 4 minutes. If its timer had been wrongly pruned, the sweep would have
+            // restored the timer, but the message would be a second late. The tolerance is small enough to detect that.
+            Assert.Equal(240, (site.Now - begin).TotalSeconds, tolerance: 0.2);
+        });
+
+    [Fact]
+    public Task Delay_ends_on_time_after_its_instance_has_stopped() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination gone = site.Start();
+            await gone.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
+            TimeSpan begin = site.Now;
+            Coordination next = site.Start();
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(1, (await next.Queues.GetAsync("q", s_never))!.Delayed);
+            await gone.DisposeAsync();
+
+            IReadOnlyList<LeasedMessage> messages = await next.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(10), s_lease, s_never);
+
+            Assert.Equal(1, TestMessages.Number(Assert.Single(messages)));
+            Assert.InRange(site.Now - begin, TimeSpan.FromMinutes(4), s_late + TimeSpan.FromMinutes(4));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public Task Changed_delay_takes_effect_after_the_instance_that_changed_it_has_stopped(int seconds) =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, s_never))[0].MessageId;
+            Coordination gone = site.Start();
+            Assert.Equal(
+                MessageChange.Done,
+                (await gone.Queues.Messages.ChangeAsync("q", id, TimeSpan.FromSeconds(seconds), null, null, s_never)).Change
+            );
+            if (seconds == 0)
+            {
+                Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            }
+
+            await gone.DisposeAsync();
+            await site.PassAsync(TimeSpan.FromMinutes(3));
+
+            Assert.Equal(1, (await queues.GetAsync("q", s_never))!.Ready);
+        });
+
+    /// <summary>
+    /// When a delay ends, the instance creates a marker znode in the queue's Returned folder. The test deletes the markers' parent znode
+    /// (their segment), which the instance believes to exist. All these concurrent writes therefore fail at first, and each must be
+    /// retried. The instance runs without sweeps, because a sweep would restore a dropped timer and hide the bug.
+    /// </summary>
+    [Fact]
+    public async Task Messages_with_the_same_delay_all_become_ready_although_the_segment_for_their_markers_was_deleted()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Time.Start(() => true);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), s_never);
+        for (int delivery = 1; delivery <= 2; delivery++)
+        {
+            LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            string[] lease = [message.LeaseId];
+            Assert.Empty(
+                delivery == 1
+                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, s_never)
+                    : await instance.Queues.AckAsync("q", lease, s_never)
+            );
+        }
+
+        await instance.Direct.DeleteAsync((await instance.Queue.TreeAsync())!.Value.Segment(QueueFolder.Returned, new SegmentName(0, 0)));
+
+        const int delays = 20;
+        NewMessage[] delayed =
+        [
+            .. Enumerable.Range(1, delays).Select(number => Message(number) with { Delay = TimeSpan.FromMilliseconds(300) }),
+        ];
+        await instance.Queues.EnqueueAsync("q", delayed, null, s_never);
+
+        var delivered = new List<int>();
+        while (delivered.Count < delays)
+        {
+            IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
+                "q",
+                delays,
+                TimeSpan.FromSeconds(20),
+                s_lease,
+                s_never
+            );
+            Assert.True(messages.Count > 0, $"{delivered.Count} of {delays} delays have ended");
+            delivered.AddRange(messages.Select(TestMessages.Number));
+        }
+
+        Assert.Equal(Enumerable.Range(1, delays), delivered.Order());
+    }
+}

@@ -1,0 +1,121 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Listing;
+using LockService.Recipes.Queues.Telemetry;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Telemetry;
+
+/// <summary>Tests a queue's time without progress (<see cref="AckTimes"/>), on which the alert QueueStalled and the console rest.</summary>
+public sealed class QueueStallTests
+{
+    [Fact]
+    public Task Queues_without_acknowledgements_stall_and_others_do_not_as_seen_by_a_new_instance() =>
+        Scenario.RunAsync(async site =>
+        {
+            (Coordination one, Coordination other) = (site.Start(), site.Start());
+            foreach (string queue in (string[])["abandoned", "hung", "slow", "slow-elsewhere", "paused"])
+            {
+                await EnqueueAsync(one, queue, 10);
+            }
+
+            await EnqueueAsync(one, "reminders", 1, TimeSpan.FromDays(1));
+            await EnqueueAsync(one, "failing", 20, TimeSpan.FromDays(1));
+            await EnqueueAsync(one, "failing", 1);
+            await one.Queues.PauseAsync("paused", pauses: true, null, default);
+            Assert.Single(await DequeueAsync(other, "hung"));
+            for (int round = 0; round < 4; round++)
+            {
+                await site.PassAsync(TimeSpan.FromMinutes(3));
+                await ConsumeAsync(one, "slow");
+                await ConsumeAsync(other, "slow-elsewhere");
+                await FailAsync(other, "failing");
+            }
+
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await one.DisposeAsync();
+            await other.DisposeAsync();
+            Coordination next = site.Start();
+
+            Assert.Equal((12, 12), await MinutesAsync(next, "abandoned"));
+            Assert.Equal((12, 12), await MinutesAsync(next, "hung"));
+            Assert.Equal((12, 12), await MinutesAsync(next, "failing"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "slow"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "slow-elsewhere"));
+            Assert.Equal((12, 0), await MinutesAsync(next, "paused"));
+            Assert.Equal((null, 0), await MinutesAsync(next, "reminders"));
+            await next.Queues.PauseAsync("paused", pauses: false, null, default);
+            Assert.Equal((12, 0), await MinutesAsync(next, "paused"));
+            await next.Get<QueueStatistics>().CountAsync(default);
+            Assert.Equal(12, Assert.Single(next.Get<QueueStatistics>().Last).Stalled.Minutes);
+        });
+
+    [Fact]
+    public Task Age_counts_from_the_first_due_time_through_retries_and_restarts_with_a_redrive() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 2 }, StateCondition.None, null, default);
+            await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
+            await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(1));
+            await site.PassAsync(TimeSpan.FromMinutes(2.2));
+            Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
+
+            await FailAsync(instance, "q");
+            await FailAsync(instance, "q");
+            await site.PassAsync(TimeSpan.FromMinutes(1.2));
+            Assert.Equal((2, 2), await MinutesAsync(instance, "q"));
+
+            await FailAsync(instance, "q");
+            await FailAsync(instance, "q");
+            Assert.Equal((null, 0), await MinutesAsync(instance, "q"));
+            Assert.Equal(2, await instance.Queues.Messages.RedriveAsync("q", null, null, default));
+            Assert.Equal((0, 0), await MinutesAsync(instance, "q"));
+        });
+
+    [Fact]
+    public Task Nack_that_removes_an_expired_message_is_no_progress() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            var message = new NewMessage("{}"u8.ToArray());
+            await instance.Queues.EnqueueAsync("q", [message with { TimeToLive = TimeSpan.FromSeconds(30) }, message], null, default);
+            LeasedMessage leased = Assert.Single(await DequeueAsync(instance, "q"));
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+
+            Assert.Empty(await instance.Queues.NackAsync("q", [leased.LeaseId], null, CancellationToken.None));
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
+        });
+
+    private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(Coordination instance, string queue)
+    {
+        QueueState state = (await instance.Queues.GetAsync(queue, default))!;
+        return ((int?)state.OldestAge?.TotalMinutes, (int)state.WithoutProgress.TotalMinutes);
+    }
+
+    private static async Task EnqueueAsync(Coordination instance, string queue, int count, TimeSpan delay = default) =>
+        await instance.Queues.EnqueueAsync(
+            queue,
+            [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()) { Delay = delay }, count)],
+            null,
+            default
+        );
+
+    private static async Task FailAsync(Coordination instance, string queue)
+    {
+        LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
+        Assert.Empty(await instance.Queues.NackAsync(queue, [message.LeaseId], TimeSpan.FromMinutes(1), CancellationToken.None));
+    }
+
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue) =>
+        instance.Queues.DequeueAsync(queue, 1, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), null, default);
+
+    private static async Task ConsumeAsync(Coordination instance, string queue)
+    {
+        LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
+        Assert.Empty(await instance.Queues.AckAsync(queue, [message.LeaseId], CancellationToken.None));
+    }
+}

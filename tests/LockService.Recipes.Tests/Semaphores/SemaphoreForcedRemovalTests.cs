@@ -1,0 +1,135 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Documents;
+using LockService.Store.Requests;
+using LockService.ZooKeeper;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.Persistence.Zxids;
+
+namespace LockService.Recipes.Tests.Semaphores;
+
+/// <summary>
+/// Tests the forced removal of a semaphore by <see cref="SemaphoreRecipe"/> when it is retried, is interrupted or takes several
+/// transactions.
+/// </summary>
+public sealed class SemaphoreForcedRemovalTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Keyed_forced_removal_revokes_all_leases_and_is_applied_once(bool isUsed) =>
+        Scenario.RunAsync(async site =>
+        {
+            SemaphoreRecipe semaphores = site.Start().Semaphores;
+            Task<RemoveResult> RemoveAsync() =>
+                semaphores.RemoveAsync(
+                    "s",
+                    new ForceReleaseOptions { Caller = "me" },
+                    StateCondition.None,
+                    new KeyedRequest("test", "key", new byte[32])
+                );
+            await semaphores.SetAsync("s", 1, StateCondition.None, null, default);
+            await (
+                isUsed ? TestSemaphores.GrantedAsync(semaphores.AcquireAsync("s", TestSemaphores.Permits(), default)) : Task.CompletedTask
+            );
+
+            Assert.Equal(RemoveResult.Removed, await RemoveAsync());
+
+            Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
+            PermitGrant later = await TestSemaphores.GrantedAsync(semaphores.AcquireAsync("s", TestSemaphores.Permits(limit: 1), default));
+            Assert.Equal(RemoveResult.Removed, await RemoveAsync());
+            Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, default));
+        });
+
+    [Fact]
+    public Task Interrupted_forced_removal_that_took_effect_is_never_reported_as_not_applied() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (SemaphoreRecipe here, SemaphoreRecipe elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
+            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            {
+                await elsewhere.SetAsync(name, 1, StateCondition.None, null, default);
+                await TestSemaphores.GrantedAsync(elsewhere.AcquireAsync(name, TestSemaphores.Permits(), default));
+
+                Exception? failure = await interrupt(() =>
+                    here.RemoveAsync(name, new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null)
+                );
+
+                Assert.False(
+                    failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "semaphores")).Limit is null,
+                    name
+                );
+            });
+        });
+
+    [Fact]
+    public Task Force_removing_a_semaphore_never_leaves_holders_without_a_limit() =>
+        Scenario.RunAsync(async site =>
+        {
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, 3);
+            using Watch firstChange = (await site.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
+
+            await semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, NewKey());
+
+            Assert.Equal(WatchEventType.NodeDeleted, (await firstChange.Changed).Type);
+            Assert.NotEqual(0, await RecordZxidAsync(site));
+        });
+
+    [Fact]
+    public Task Force_removing_a_semaphore_with_more_holders_than_fit_in_one_transaction_ends_all_leases() =>
+        Scenario.RunAsync(async site =>
+        {
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, ForceRelease.MaxAtOnce + 1);
+
+            RemoveResult result = await semaphores.RemoveAsync(
+                "s",
+                new ForceReleaseOptions { Caller = "me" },
+                StateCondition.None,
+                NewKey()
+            );
+
+            Assert.Equal(RemoveResult.Removed, result);
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/semaphores/s"));
+            Assert.NotEqual(0, await RecordZxidAsync(site));
+        });
+
+    [Fact]
+    public Task Force_removing_a_semaphore_in_several_transactions_spares_the_lease_of_a_client_that_recreates_it() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(5);
+            SemaphoreRecipe remover = site.Start(network: network).Semaphores;
+            SemaphoreRecipe other = await SemaphoreWithHoldersAsync(site, ForceRelease.MaxAtOnce + 1);
+            using Watch firstChange = (await site.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
+            Task<RemoveResult> removal = remover.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, NewKey());
+
+            // Stall the removal after its first transaction, which removes the limit and all leases but one.
+            await firstChange.Changed;
+            network.Stall(TimeSpan.FromSeconds(1));
+            PermitGrant later = await TestSemaphores.GrantedAsync(other.AcquireAsync("s", TestSemaphores.Permits(limit: 2), default));
+            Assert.False(removal.IsCompleted);
+
+            Assert.Equal(RemoveResult.Removed, await removal);
+            Assert.NotNull(await other.RenewAsync("s", later.LeaseId, null, default));
+            Assert.Single((await other.GetAsync("s", default))!.Holders);
+            Assert.NotEqual(0, await RecordZxidAsync(site));
+        });
+
+    private static async Task<SemaphoreRecipe> SemaphoreWithHoldersAsync(VirtualSite site, int holders)
+    {
+        SemaphoreRecipe semaphores = site.Start().Semaphores;
+        await semaphores.SetAsync("s", holders, StateCondition.None, null, default);
+        for (int i = 0; i < holders; i++)
+        {
+            await TestSemaphores.GrantedAsync(semaphores.AcquireAsync("s", TestSemaphores.Permits(), default));
+        }
+
+        return semaphores;
+    }
+}
