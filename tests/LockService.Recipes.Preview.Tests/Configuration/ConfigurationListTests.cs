@@ -8,7 +8,10 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Configuration;
 
-/// <summary>Lists keys from an instance that is so far from ZooKeeper that several keys are created during each of its reads.</summary>
+/// <summary>
+/// Tests that <see cref="ConfigurationRecipe"/> lists a snapshot, at an instance that is so far from ZooKeeper that several keys are
+/// created during each of its reads.
+/// </summary>
 public sealed class ConfigurationListTests
 {
     [Theory]

@@ -4,10 +4,13 @@ using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
+using static LockService.Recipes.Preview.Tests.Groups.GroupRaces;
 
 namespace LockService.Recipes.Preview.Tests.Groups;
 
-/// <summary>The assignment of partitions to the members of a group.</summary>
+/// <summary>
+/// Tests how <see cref="AssignmentDispatcher"/> and <see cref="AssignmentWriter"/> assign partitions to the members of a group.
+/// </summary>
 public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
@@ -274,6 +277,44 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
             }
         });
 
+    [Theory]
+    [InlineData(0.5, 0.5)]
+    [InlineData(0.5, 1.1)]
+    [InlineData(5, 5)]
+    [InlineData(5, 11)]
+    public Task Assignment_request_is_not_starved_by_continuous_writes_on_another_instance(double busyLatencyMs, double otherLatencyMs) =>
+        Scenario.RunAsync(async site =>
+        {
+            GroupRecipe busy = site.StartDistant(1, busyLatencyMs)[0].Groups;
+            GroupRecipe other = site.StartDistant(1, otherLatencyMs)[0].Groups;
+            await site.PassAsync(s_startup);
+            MemberLease a = await TestGroups.JoinedAsync(busy, "a");
+            MemberLease b = await TestGroups.JoinedAsync(other, "b");
+            bool isFinished = false;
+            Task writing = WriteContinuouslyAsync();
+            await site.PassAsync(TimeSpan.FromSeconds(0.2));
+
+            try
+            {
+                await AssignAsync(other, b, []);
+            }
+            finally
+            {
+                isFinished = true;
+                await writing;
+            }
+
+            // Each request releases the member's partitions and gets them back with new tokens, so each one is a write.
+            async Task WriteContinuouslyAsync()
+            {
+                IReadOnlyList<OwnedPartition> held = [];
+                while (!isFinished)
+                {
+                    held = (await AssignAsync(busy, a, held)).Held;
+                }
+            }
+        });
+
     private static async Task<AssignmentResult.Assigned> AssignedAsync(
         GroupRecipe groups,
         MemberLease lease,
@@ -300,4 +341,13 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     private static IEnumerable<int> Partitions(IEnumerable<OwnedPartition> partitions) => partitions.Select(owned => owned.Partition);
+
+    private static async Task<AssignmentResult.Assigned> AssignAsync(
+        GroupRecipe groups,
+        MemberLease lease,
+        IReadOnlyList<OwnedPartition> released
+    ) =>
+        Assert.IsType<AssignmentResult.Assigned>(
+            await groups.AssignAsync("g", lease.LeaseId, new AssignmentOptions { Partitions = 4, Released = released }, default)
+        );
 }

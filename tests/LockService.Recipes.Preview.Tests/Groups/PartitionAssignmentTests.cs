@@ -4,9 +4,13 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Groups;
 
-/// <summary>The partition assignment as a pure function, with members that join, leave, restart and poll in random order.</summary>
+/// <summary>
+/// Tests <see cref="PartitionAssignment"/> as a pure function, with members that join, leave, restart and poll in random order.
+/// </summary>
 public sealed class PartitionAssignmentTests
 {
+    private const int MaxZnodeBytes = 1000 * 1024;
+
     private static readonly IReadOnlyList<OwnedPartition> s_noPartitions = [];
 
     [Fact]
@@ -145,6 +149,24 @@ public sealed class PartitionAssignmentTests
         PartitionAssignment parsed = PartitionAssignment.Parse(Encoding.UTF8.GetBytes(stored));
 
         Assert.Equal(stored, Encoding.UTF8.GetString(parsed.ToBytes()));
+    }
+
+    [Fact]
+    public void Assignment_of_a_full_group_fits_into_a_znode()
+    {
+        MemberAssignment[] members =
+        [
+            .. Enumerable
+                .Range(0, GroupRecipe.MaxMembers)
+                .Select(i => new MemberAssignment
+                {
+                    Member = $"{i:D4}{new string('+', 196)}",
+                    Lease = $"{i:D32}",
+                    Weight = 1,
+                }),
+        ];
+
+        Assert.InRange(new PartitionAssignment(GroupRecipe.MaxPartitions, members).ToBytes().Length, 1, MaxZnodeBytes);
     }
 
     /// <summary>A simulated group that checks the invariants after every step.</summary>

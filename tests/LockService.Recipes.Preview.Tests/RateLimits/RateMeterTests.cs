@@ -4,7 +4,10 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.RateLimits;
 
-/// <summary>The rate limiting algorithms as pure functions. Times are in milliseconds.</summary>
+/// <summary>
+/// Tests the algorithms behind <see cref="RateMeter"/>, <see cref="SlidingWindow"/> and <see cref="TokenBucket"/>, as pure functions.
+/// </summary>
+/// <remarks>Times are in milliseconds.</remarks>
 public sealed class RateMeterTests
 {
     private const long Window = 1_000;
@@ -275,6 +278,64 @@ public sealed class RateMeterTests
                 (read.Meters[0].GetType(), read.Meters[0].Remaining, read.Meters[0].ResetMs)
             );
             Assert.Equal(written.ToArray(), RateLimitKind.Instance.Write(read).ToArray());
+        }
+    }
+
+    /// <summary>Waiters have random costs, and the limit is reset once in each round.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Any_window_after_a_reset_grants_at_most_limit_plus_burst(int seed)
+    {
+        var random = new Random(seed);
+        for (int round = 0; round < 500; round++)
+        {
+            int most = random.Next(1, 10);
+            int unit = random.Next(1, 4);
+            var options = new TakeOptions
+            {
+                Limit = random.Next(1, 20),
+                Burst = unit * random.Next(most, 30),
+                Window = TimeSpan.FromMilliseconds(random.Next(1_000, 5_000)),
+                Wait = TimeSpan.FromMinutes(10),
+            };
+            long now = 0;
+            RateLimit? level = null;
+            var taken = new List<(TakeOutcome Outcome, long Cost)>();
+            long removed = 0;
+            for (int i = 0; i < 40; i++)
+            {
+                now += random.Next(300);
+                if (i == 20 && level!.Reset(now) is { } reset)
+                {
+                    taken.RemoveAll(take => take.Outcome.DueAt <= now);
+                    (level, removed) = (reset, now);
+                }
+
+                TakeOptions taking = options with { Cost = unit * random.Next(1, most + 1) };
+                Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(level, now);
+                if (applied.IsEffective)
+                {
+                    level = applied.Content;
+                    taken.Add((applied.Outcome, taking.Cost));
+                }
+            }
+
+            // A reset makes the waiters' tokens due earlier, possibly at a time in the past. No waiter can be served before the reset
+            // happened, so use the time of the reset (removed) as the earliest grant time.
+            (long At, long Cost)[] granted =
+            [
+                .. taken.Select(take => (Math.Max(take.Outcome.DueAtIn(level!.Meters[0]), removed), take.Cost)),
+            ];
+            foreach (long from in granted.Select(grant => grant.At))
+            {
+                long within = granted
+                    .Where(grant => grant.At >= from && grant.At < from + options.Window.TotalMilliseconds - 2)
+                    .Sum(grant => grant.Cost);
+                Assert.InRange(within, 0, options.Limit + options.Burst!.Value);
+            }
         }
     }
 

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Transactions;
 
-/// <summary>Counters with a TTL in transactions.</summary>
+/// <summary>Tests how <see cref="TransactionRecipe"/> treats counters with a TTL.</summary>
 public sealed class ExpiringCounterTests
 {
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(5);

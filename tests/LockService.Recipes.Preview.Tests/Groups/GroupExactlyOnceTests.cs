@@ -8,8 +8,10 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Groups;
 
-/// <summary>Every kind of group write is applied exactly once when its request, reply or session is lost.</summary>
-public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
+/// <summary>
+/// Tests that every kind of write of <see cref="GroupRecipe"/> is applied exactly once when its request, reply or session is lost.
+/// </summary>
+public abstract class GroupExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
 {
     /// <summary>The kinds of write, with and without an idempotency key.</summary>
     public enum Change
@@ -150,8 +152,8 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
     }
 
     public sealed class Sampled(ZooKeeperFixture zookeeper, ITestOutputHelper output)
-        : EveryGroupWriteTests(zookeeper, Losses.Sample(output));
+        : GroupExactlyOnceTests(zookeeper, Losses.Sample(output));
 
     [Trait("Category", "Long")]
-    public sealed class Exhaustive(ZooKeeperFixture zookeeper) : EveryGroupWriteTests(zookeeper, Losses.OfEveryKindAsync);
+    public sealed class Exhaustive(ZooKeeperFixture zookeeper) : GroupExactlyOnceTests(zookeeper, Losses.OfEveryKindAsync);
 }

@@ -9,8 +9,9 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Configuration;
 
+/// <summary>Tests on Apache ZooKeeper that the long polls of <see cref="ConfigWatches"/> share one watch.</summary>
 [Trait("Category", "Integration")]
-public sealed class ConfigurationWatchTests(ApacheFixture zooKeeper) : IClassFixture<ApacheFixture>
+public sealed class SharedWatchTests(ApacheFixture zooKeeper) : IClassFixture<ApacheFixture>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(5);
 

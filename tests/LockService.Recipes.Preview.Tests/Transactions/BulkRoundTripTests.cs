@@ -9,8 +9,10 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Transactions;
 
-/// <summary>A request for many items takes a few round trips to ZooKeeper, also at an instance that has not seen the items.</summary>
-public sealed class RoundTripTests
+/// <summary>
+/// Tests that a request for many items takes a few round trips to ZooKeeper, also at an instance that has not seen the items.
+/// </summary>
+public sealed class BulkRoundTripTests
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 

@@ -11,7 +11,8 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Once;
 
-public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+/// <summary>Tests how <see cref="OnceRecipe"/> chooses a loader, publishes its value and removes that value.</summary>
+public sealed class OnceRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 

@@ -7,11 +7,10 @@ using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Preview.Tests.Configuration;
+namespace LockService.Recipes.Preview.Tests.Configuration.Storage;
 
-/// <summary>
-/// The cache of configuration bodies. The tests detect a cached body by deleting its znode: the read then succeeds only from the cache.
-/// </summary>
+/// <summary>Tests the cache of <see cref="ConfigBodies"/>.</summary>
+/// <remarks>The tests detect a cached body by deleting its znode: the read then succeeds only from the cache.</remarks>
 public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private const int MaxBytes = 10_000;

@@ -15,11 +15,13 @@ using Xunit;
 namespace LockService.Recipes.Preview.Tests.Bridges;
 
 /// <summary>
-/// Locks that are bridged to clients that use a Curator or kazoo lock recipe directly on ZooKeeper. In that
-/// recipe, each holder or waiter owns a sequential znode, its <em>contender</em>. These tests create the bridged clients' contenders
-/// themselves; the API tests use real Curator and kazoo clients.
+/// Tests how <see cref="BridgedAcquirer"/> shares a lock with clients that use a Curator or kazoo lock recipe directly on ZooKeeper.
 /// </summary>
-public sealed class BridgeTests
+/// <remarks>
+/// In that recipe, each holder or waiter owns a sequential znode, its <em>contender</em>. These tests create the bridged clients'
+/// contenders themselves; the API tests use real Curator and kazoo clients.
+/// </remarks>
+public sealed class BridgedAcquirerTests
 {
     private const string Folder = "/app/locks";
     private static readonly AcquireOptions s_try = new() { Owner = "me" };

@@ -13,8 +13,9 @@ using static LockService.Recipes.Testing.TestGroups;
 
 namespace LockService.Recipes.Preview.Tests.Groups;
 
-/// <summary>Group membership. Partition assignment is tested in <see cref="GroupAssignmentTests"/>.</summary>
-public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+/// <summary>Tests how <see cref="GroupRecipe"/> adds, lists and expires members.</summary>
+/// <remarks>Partition assignment is tested in <see cref="GroupAssignmentTests"/>.</remarks>
+public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
     private TestInstances _instances = null!;

@@ -1,6 +1,7 @@
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
@@ -14,9 +15,12 @@ using LockService.Store.Documents;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Preview.Tests.Configuration;
+namespace LockService.Recipes.Preview.Tests.Configuration.Storage;
 
-/// <summary>Every way to end or replace a lease also deletes the configuration keys that are bound to it.</summary>
+/// <summary>
+/// Tests that every way to end or replace a lease also deletes the configuration keys that are bound to it (<see cref="KeyBinding"/>,
+/// <see cref="LeaseBindings"/>).
+/// </summary>
 public sealed class BoundKeyTests
 {
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(5);

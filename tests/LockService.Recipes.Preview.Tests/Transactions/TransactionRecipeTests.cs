@@ -16,7 +16,8 @@ using static LockService.Recipes.Testing.TestTransactions;
 
 namespace LockService.Recipes.Preview.Tests.Transactions;
 
-public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+/// <summary>Tests that <see cref="TransactionRecipe"/> evaluates conditions and applies operations atomically.</summary>
+public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(5);
 

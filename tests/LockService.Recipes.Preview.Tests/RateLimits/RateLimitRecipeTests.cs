@@ -11,7 +11,8 @@ using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.RateLimits;
 
-public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+/// <summary>Tests that <see cref="RateLimitRecipe"/> enforces one limit across instances.</summary>
+public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     /// <summary>Refills so slowly that no token returns during a test.</summary>
     private static readonly TakeOptions s_slow = new()
@@ -21,6 +22,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Window = TimeSpan.FromDays(30),
     };
 
+    private static readonly TimeSpan s_window = TimeSpan.FromSeconds(2);
     private TestInstances _instances = null!;
 
     public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zooKeeper);
@@ -271,4 +273,64 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         Assert.NotEmpty(granted);
     }
+
+    /// <summary>
+    /// The shared clock is written to ZooKeeper every 750 ms. The offset varies the length of the partition, so that the instance
+    /// reconnects at different times between two of those writes.
+    /// </summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(250)]
+    [InlineData(500)]
+    public Task Instance_that_returns_from_a_partition_grants_no_more_than_limit_plus_burst(int offsetMs) =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination[] instances = [site.Start(), site.Start(), site.Start(network: network)];
+            await Task.WhenAll(instances.Select(instance => instance.RateLimits.GetAsync("a", default)));
+            var options = new TakeOptions
+            {
+                Limit = 6,
+                Burst = 3,
+                Window = s_window,
+            };
+            network.Refuse(TimeSpan.FromMilliseconds(13_000 + offsetMs));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromSeconds(12));
+
+            var grants = new List<RateLimitGrant>();
+            while (site.Now < TimeSpan.FromSeconds(20))
+            {
+                TimeSpan asked = site.Now;
+                if (instances[2].Status.Connected && (await instances[2].RateLimits.TakeAsync("a", options, null, default)).IsAllowed)
+                {
+                    grants.Add(new RateLimitGrant(asked, site.Now, 1));
+                }
+
+                await site.PassAsync(TimeSpan.FromMilliseconds(10));
+            }
+
+            Assert.InRange(grants.Count, 12, 30);
+            Assert.Empty(
+                RateLimitChecker.Check(grants, new RateLimitTerms(6, s_window, 3), drift: 0, TimeSpan.FromMilliseconds(10)).Violations
+            );
+        });
+
+    [Fact]
+    public Task Sweep_keeps_an_hourly_count_after_a_take_with_a_shorter_window() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
+            await instance.RateLimits.TakeAsync("a", hourly with { Cost = 3 }, null, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1.2));
+            Assert.True(
+                (await instance.RateLimits.TakeAsync("a", new() { Limit = 10, Window = TimeSpan.FromSeconds(1) }, null, default)).IsAllowed
+            );
+
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await instance.Get<Sweeps>().RunAsync(default);
+
+            Assert.False((await instance.RateLimits.TakeAsync("a", hourly, null, default)).IsAllowed);
+        });
 }

@@ -1,0 +1,41 @@
+using LockService.Recipes.Preview.Groups;
+using LockService.Recipes.Testing;
+using LockService.Simulation;
+using LockService.Simulation.Scenarios;
+using Xunit;
+using static LockService.Recipes.Preview.Tests.Groups.GroupRaces;
+
+namespace LockService.Recipes.Preview.Tests.Groups;
+
+/// <summary>Tests how <see cref="MemberLeases"/> ends the lease of a member that rejoins concurrently or has lost a znode.</summary>
+public sealed class MemberLeasesTests
+{
+    [Fact]
+    public Task Leave_succeeds_after_the_member_znode_was_deleted_directly_in_ZooKeeper() =>
+        Scenario.RunAsync(async site =>
+        {
+            GroupRecipe groups = site.Start().Groups;
+            MemberLease lease = await TestGroups.JoinedAsync(groups, "a");
+            await site.Observer.DeleteAsync($"{GroupPath}/{MemberRecord.NodeOf("a")}", -1);
+
+            Assert.True(await groups.LeaveAsync("g", lease.LeaseId));
+
+            Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
+        });
+
+    [Fact]
+    public Task Removing_a_member_that_rejoins_concurrently_does_not_report_it_as_missing() =>
+        Scenario.RunAsync(async site =>
+        {
+            (GroupRecipe near, GroupRecipe far) = (site.Start().Groups, site.StartDistant(1, FarLatencyMs)[0].Groups);
+            await site.PassAsync(s_startup);
+            await TestGroups.JoinedAsync(near, "a");
+
+            Task<bool> removing = far.RemoveAsync("g", "a", null);
+            await site.PassAsync(s_betweenReads);
+            await TestGroups.JoinedAsync(near, "a");
+
+            Assert.True(await removing);
+            Assert.Empty((await near.GetAsync("g", new GroupCondition(), default)).Members);
+        });
+}
