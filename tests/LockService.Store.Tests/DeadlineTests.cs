@@ -3,6 +3,7 @@ using Xunit;
 
 namespace LockService.Store.Tests;
 
+/// <summary>Tests how <see cref="Deadline"/> rounds the remaining time.</summary>
 public sealed class DeadlineTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace LockService.Store.Tests;
 
+/// <summary>Tests how <see cref="ResourceName"/> maps names to znode names and back.</summary>
 public sealed class ResourceNameTests
 {
     [Theory]

@@ -13,7 +13,7 @@ using Xunit;
 
 namespace LockService.Store.Tests;
 
-/// <summary>No quota counts watches, so the server must keep none for a name that is no longer used.</summary>
+/// <summary>Tests that the server keeps no watch for a name that is no longer used, because no quota counts watches.</summary>
 public sealed class WatchLeakTests
 {
     /// <summary>The watches of an idle instance. ZooKeeper 3.8 counts each of the two recursive ones twice.</summary>

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Background;
 
+/// <summary>Tests when <see cref="Alarm"/> runs its callback.</summary>
 public sealed class AlarmTests
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(25);

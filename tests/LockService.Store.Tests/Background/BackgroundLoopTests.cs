@@ -4,6 +4,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Background;
 
+/// <summary>Tests how <see cref="BackgroundLoop"/> handles failures and its disposal.</summary>
 public sealed class BackgroundLoopTests
 {
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(1);

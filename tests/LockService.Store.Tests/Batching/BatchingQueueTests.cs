@@ -4,6 +4,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Batching;
 
+/// <summary>Tests how <see cref="BatchingQueue{T}"/> forms batches and limits its length.</summary>
 public sealed class BatchingQueueTests
 {
     private readonly SlowLine _line = new();

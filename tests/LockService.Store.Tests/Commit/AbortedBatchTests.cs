@@ -9,7 +9,9 @@ using Xunit;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>A write fails because of an earlier write in its batch, and that earlier write is then never applied.</summary>
+/// <summary>
+/// Tests a write that fails because of an earlier write in its <see cref="Batch"/>, when that earlier write is then never applied.
+/// </summary>
 public sealed class AbortedBatchTests
 {
     [Fact]

@@ -3,10 +3,11 @@ using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Store.Tests.Commit.TestWrites;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>The commit pipeline when ZooKeeper rejects writes, for example because of an ACL.</summary>
+/// <summary>Tests <see cref="CommitPipeline"/> when ZooKeeper rejects writes, for example because of an ACL.</summary>
 public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     /// <summary>How long a test waits for a write to complete: well below the request deadline, which is 20 s in these tests.</summary>
@@ -119,6 +120,4 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
         );
 
     private static AtomicWrite Creation(string path) => new AtomicWrite(path).Create(path, default, CreateMode.Persistent);
-
-    private static int Multis(TestInstance instance) => instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi);
 }

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>The commit pipeline without faults.</summary>
+/// <summary>Tests how <see cref="CommitPipeline"/> batches writes and returns their results.</summary>
 public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]

@@ -8,7 +8,8 @@ using Xunit;
 namespace LockService.Store.Tests.Commit;
 
 /// <summary>
-/// Random writes through two instances under random faults. Each must have the outcome that an in-memory model of the znodes predicts.
+/// Tests that random writes through the <see cref="CommitPipelines"/> of two instances, under random faults, have the outcomes that an
+/// in-memory model of the znodes predicts.
 /// </summary>
 public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {

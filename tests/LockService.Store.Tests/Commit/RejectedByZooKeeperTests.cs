@@ -12,8 +12,8 @@ using Xunit;
 namespace LockService.Store.Tests.Commit;
 
 /// <summary>
-/// When ZooKeeper rejects a request for an unrelated reason such as a changed ACL, the call fails at once as unavailable and changes
-/// nothing.
+/// Tests that a call fails at once as unavailable and changes nothing when ZooKeeper rejects it for an unrelated reason, such as a changed
+/// ACL.
 /// </summary>
 public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {

@@ -16,7 +16,10 @@ using Xunit;
 
 namespace LockService.Store.Tests.Documents;
 
-/// <summary>Znodes with data that this version cannot read, as another program or a newer version may leave them.</summary>
+/// <summary>
+/// Tests how <see cref="DocumentReader"/> and <see cref="DocumentCleanup"/> treat data that this version cannot read, as another program or
+/// a newer version may leave it.
+/// </summary>
 public sealed class UnreadableResourceTests
 {
     private static readonly ForceReleaseOptions s_force = new() { Caller = "operator" };

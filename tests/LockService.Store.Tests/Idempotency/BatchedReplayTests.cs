@@ -11,7 +11,10 @@ using Xunit;
 
 namespace LockService.Store.Tests.Idempotency;
 
-/// <summary>Retries of applied requests share a write with new requests, because their idempotency records are not read first.</summary>
+/// <summary>
+/// Tests retries of applied requests that share a write with new requests, because <see cref="IdempotentRequests"/> does not read their
+/// records first.
+/// </summary>
 public sealed class BatchedReplayTests
 {
     private static readonly NewMessage[] s_message = [new("{}"u8.ToArray())];

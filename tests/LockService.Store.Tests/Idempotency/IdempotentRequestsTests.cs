@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Commit;
+using LockService.Store.Idempotency;
 using LockService.Store.Requests;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -10,7 +12,9 @@ using static LockService.Recipes.Testing.TestKeys;
 
 namespace LockService.Store.Tests.Idempotency;
 
-/// <summary>The behavior common to all requests with an idempotency key, tested with counter increments.</summary>
+/// <summary>
+/// Tests the behavior that <see cref="IdempotentRequests"/> gives every request with an idempotency key, mostly with counter increments.
+/// </summary>
 public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
@@ -186,6 +190,25 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
         Assert.Equal(2, (await IncrementAsync(instance, Request("k"))).Value);
         Assert.Equal(2, (await IncrementAsync(instance, Request("k"))).Value);
+    }
+
+    [Fact]
+    public async Task Duplicate_transaction_fails_on_the_idempotency_record_and_has_no_effect()
+    {
+        await using TestInstance one = await TestInstance.StartAsync(zookeeper);
+        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+        var unclaimed = new AtomicWrite("c")
+            .Create("/c", "5"u8.ToArray(), CreateMode.Persistent)
+            .Create("/record", default, CreateMode.Persistent);
+        var again = new AtomicWrite("c")
+            .Delete("/c", -1)
+            .Create("/c", "10"u8.ToArray(), CreateMode.Persistent)
+            .Create("/record", default, CreateMode.Persistent);
+
+        CommitResult[] results = [await one.CommitAsync(unclaimed), await two.CommitAsync(again)];
+
+        Assert.Equal((ErrorCode.NodeExists, 2), (results[1].Error, results[1].FailedIndex));
+        Assert.Equal("5", await one.TextAsync("/c"));
     }
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, KeyedRequest? request, long max = long.MaxValue) =>

@@ -1,5 +1,4 @@
 using LockService.Recipes;
-using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Transactions;
@@ -16,10 +15,13 @@ using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
+using static LockService.Store.Tests.Idempotency.KeyedIncrements;
 
 namespace LockService.Store.Tests.Idempotency;
 
-/// <summary>Idempotency records are deleted promptly after their retention, and never before it.</summary>
+/// <summary>
+/// Tests that <see cref="RecordSweeper"/> deletes idempotency records promptly after their retention, and never before it.
+/// </summary>
 public sealed class RecordSweeperTests
 {
     private const string Records = "/lockservice/idempotency";
@@ -228,32 +230,6 @@ public sealed class RecordSweeperTests
             Assert.Equal((0, 0), await TotalsAsync(site));
         });
 
-    [Fact]
-    public Task Sequence_znode_of_a_crashed_instance_is_deleted_once_it_is_unchanged_for_the_retention() =>
-        Scenario.RunAsync(async site =>
-        {
-            const string Markers = "/lockservice/commit";
-            Coordination instance = site.Start();
-            await IncrementAsync(instance, "k");
-            await site.PassAsync(s_moment);
-            await site.Observer.CreateAsync("/lockservice/instances/zzalive");
-            foreach (string name in (string[])["zzalive-0.0", "crashed-0.3", "disconnected-0.0"])
-            {
-                await site.Observer.CreateAsync($"{Markers}/{name}");
-            }
-
-            await site.PassAsync(s_retention - s_moment);
-            Assert.NotNull(await site.Observer.ExistsAsync($"{Markers}/crashed-0.3"));
-            await site.Observer.SetDataAsync($"{Markers}/disconnected-0.0", default, -1);
-            await site.PassAsync(s_retention - s_moment);
-
-            IEnumerable<string> left = (await site.Observer.GetChildrenAsync(Markers))!.Names;
-            Assert.Equal(
-                ["disconnected-0.0", "zzalive-0.0"],
-                left.Where(name => !name.StartsWith(instance.InstanceId, StringComparison.Ordinal)).Order()
-            );
-        });
-
     private static RecordSweeper NewSweeper(Coordination instance, TimeProvider clock) =>
         new(
             instance.Get<StoreReader>(),
@@ -262,11 +238,6 @@ public sealed class RecordSweeperTests
             clock,
             NullLogger<RecordSweeper>.Instance
         );
-
-    private static KeyedRequest Key(string key) => new("test", key, new byte[32]);
-
-    private static async Task<long> IncrementAsync(Coordination instance, string key) =>
-        (await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default)).Value;
 
     private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualSite site)
     {

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Pages;
 
+/// <summary>Tests how <see cref="PagedList{T}"/> divides a changing list into pages.</summary>
 public sealed class PagedListTests
 {
     private const int PageEntries = 8;

@@ -20,9 +20,9 @@ using static LockService.Store.Tests.Quotas.Accounts;
 namespace LockService.Store.Tests.Quotas;
 
 /// <summary>
-/// One account stores as much as its share of the quota allows, and the other accounts still have capacity. With 8 MB of memory, the store
-/// as a whole allows 1.1 MB of data and 1,644 resource names.
+/// Tests that <see cref="StoreQuotas"/> leaves capacity to the other accounts when one account stores as much as its share allows.
 /// </summary>
+/// <remarks>With 8 MB of memory, the store as a whole allows 1.1 MB of data and 1,644 resource names.</remarks>
 public sealed class AccountShareTests
 {
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);

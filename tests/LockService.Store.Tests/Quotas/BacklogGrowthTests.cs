@@ -3,13 +3,16 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Quotas;
 using LockService.Store.Requests;
 using Xunit;
 using static LockService.Store.Tests.Quotas.Accounts;
 
 namespace LockService.Store.Tests.Quotas;
 
-/// <summary>A small message triples in size when it is delivered, long after the quotas have admitted it.</summary>
+/// <summary>
+/// Tests <see cref="StoreQuotas"/> with small messages that triple in size when they are delivered, long after they were admitted.
+/// </summary>
 public sealed class BacklogGrowthTests
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);

@@ -10,7 +10,9 @@ using static LockService.Store.Tests.Quotas.Accounts;
 
 namespace LockService.Store.Tests.Quotas;
 
-/// <summary>The warnings and the gauge that precede rejections by the budget for idempotency records.</summary>
+/// <summary>
+/// Tests the warnings and the gauge of <see cref="RecordBudgetMonitor"/>, which precede rejections by the budget for idempotency records.
+/// </summary>
 public sealed class RecordBudgetMonitorTests
 {
     private int _keys;

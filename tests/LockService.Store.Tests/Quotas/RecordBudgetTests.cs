@@ -8,6 +8,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
+using LockService.Store.Quotas;
 using LockService.Store.Requests;
 using Xunit;
 using static LockService.Store.Tests.Quotas.Accounts;
@@ -15,8 +16,9 @@ using static LockService.Store.Tests.Quotas.Accounts;
 namespace LockService.Store.Tests.Quotas;
 
 /// <summary>
-/// The storage budget for idempotency records, which is separate from the quota for data. "Key" in the test names means idempotency key.
+/// Tests the budget that <see cref="StoreQuotas"/> keeps for idempotency records, which is separate from the quota for data.
 /// </summary>
+/// <remarks>"Key" in the test names means idempotency key.</remarks>
 public sealed class RecordBudgetTests
 {
     private static readonly AcquireOptions s_lock = new() { Owner = "me", Ttl = TimeSpan.FromHours(1) };

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Quotas;
 
-/// <summary>Floods Apache ZooKeeper, running with a small heap, with requests of the maximum size.</summary>
+/// <summary>Tests that Apache ZooKeeper with a small heap survives a flood of requests of the maximum size.</summary>
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const int HeapMegabytes = 64;

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Reads;
 
+/// <summary>Tests how <see cref="BatchedReads"/> combines concurrent reads into requests.</summary>
 public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private readonly BatchedReads _reads = new();

@@ -11,7 +11,9 @@ using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>Which servers an instance uses: only those of one ensemble, including members that were added later.</summary>
+/// <summary>
+/// Tests that <see cref="EnsembleGuard"/> lets an instance use only the servers of one ensemble, including members that were added later.
+/// </summary>
 public sealed class EnsembleGuardTests : IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };

@@ -11,7 +11,8 @@ using Xunit;
 namespace LockService.Store.Tests.Sessions;
 
 /// <summary>
-/// An ensemble 40 ms away, with TLS, SASL, a chroot, no four-letter words, no access to <c>/zookeeper</c>, and one server down.
+/// Tests an instance on an ensemble 40 ms away, with TLS, SASL, a chroot, no four-letter words, no access to <c>/zookeeper</c>, and one
+/// server down.
 /// </summary>
 [Trait("Category", "Long")]
 public sealed class HardenedEnsembleTests

@@ -13,7 +13,10 @@ using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>What an operator learns about ZooKeeper's servers from the status, the metrics and the log.</summary>
+/// <summary>
+/// Tests what <see cref="OutageLog"/> and <see cref="ServerMonitor"/> report about ZooKeeper's servers in the status, the metrics and the
+/// log.
+/// </summary>
 public sealed class OutageLogTests
 {
     private readonly FakeLogCollector _log = new();

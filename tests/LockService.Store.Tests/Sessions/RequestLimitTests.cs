@@ -1,12 +1,16 @@
 using LockService.Recipes.Testing;
 using LockService.Store.Commit;
+using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>A server whose <c>jute.maxbuffer</c> is so low that it rejects a write that is sent without a measurement.</summary>
+/// <summary>
+/// Tests <see cref="RequestLimit"/> on a server whose <c>jute.maxbuffer</c> is so low that it rejects a write that is sent without a
+/// measurement.
+/// </summary>
 [Trait("Category", "Integration")]
 public sealed class RequestLimitTests
 {

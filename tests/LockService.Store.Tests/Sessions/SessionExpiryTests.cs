@@ -2,6 +2,7 @@ using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
+using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Testing;
@@ -10,9 +11,13 @@ using Xunit;
 namespace LockService.Store.Tests.Sessions;
 
 /// <summary>
-/// The ZooKeeper session expires during each of the five main calls, either before or after ZooKeeper applied the write. Polly resends the
-/// write on a new session, and the call takes effect exactly once. No call has an idempotency key.
+/// Tests that each of the five main calls takes effect exactly once when the ZooKeeper session expires during it
+/// (<see cref="RetryPipelines"/>).
 /// </summary>
+/// <remarks>
+/// The session expires either before or after ZooKeeper has applied the write, and Polly resends the write on a new session. No call has an
+/// idempotency key.
+/// </remarks>
 public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_ann = new() { Owner = "ann", Ttl = TimeSpan.FromMinutes(10) };

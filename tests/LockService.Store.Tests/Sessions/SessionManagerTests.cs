@@ -6,6 +6,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
+/// <summary>Tests from when <see cref="SessionManager"/> counts an outage.</summary>
 public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]

@@ -2,12 +2,13 @@ using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Sessions;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>The check of the layout version at start-up.</summary>
+/// <summary>Tests how <see cref="StoreLayout"/> checks the layout version at start-up.</summary>
 public sealed class StoreLayoutTests
 {
     private const string Root = "/lockservice";

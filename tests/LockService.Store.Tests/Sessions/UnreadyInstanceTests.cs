@@ -9,7 +9,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>An instance that stays cut off from ZooKeeper ends whatever waits at it, and serves again afterwards.</summary>
+/// <summary>Tests that an instance that stays cut off from ZooKeeper ends every wait, and serves again afterwards.</summary>
 public sealed class UnreadyInstanceTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);

@@ -11,10 +11,8 @@ using Xunit;
 
 namespace LockService.Store.Tests.Turns;
 
-/// <summary>
-/// Fairness between instances that write the same resource continuously. The instance that wrote last knows the znode's version and would
-/// win every race, so the instances must take turns.
-/// </summary>
+/// <summary>Tests that <see cref="TurnTaking"/> is fair to instances that write the same resource continuously.</summary>
+/// <remarks>The instance that wrote last knows the znode's version and would win every race, so the instances must take turns.</remarks>
 public sealed class TurnTakingTests
 {
     [Theory]

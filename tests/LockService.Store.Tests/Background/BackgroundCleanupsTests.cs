@@ -1,0 +1,59 @@
+using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
+using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
+using Xunit;
+
+namespace LockService.Store.Tests.Background;
+
+/// <summary>Tests when <see cref="BackgroundCleanups"/> retries a cleanup, and when it gives up.</summary>
+public sealed class BackgroundCleanupsTests
+{
+    /// <summary>
+    /// How long a test waits for a call to complete: far longer than a response takes, but well below the acquire's one-minute wait.
+    /// </summary>
+    private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public Task Cleanup_is_retried_after_an_outage_but_not_after_unreadable_data() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using var cleanups = new BackgroundCleanups(() => true, site.Clock, new FakeLogger<BackgroundCleanups>());
+            int attempts = 0;
+
+            cleanups.Run(() => ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new WrongKindException("unreadable"));
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            Assert.Equal((3, 0), (attempts, cleanups.Pending));
+        });
+
+    [Fact]
+    public Task Failing_cleanup_is_abandoned_at_the_retry_limit_which_counts_only_time_while_connected() =>
+        Scenario.RunAsync(async site =>
+        {
+            bool isConnected = false;
+            int abandoned = 0;
+            await using var cleanups = new BackgroundCleanups(() => isConnected, site.Clock, new FakeLogger<BackgroundCleanups>());
+            cleanups.Run(() => throw new StoreUnavailableException("failure"), () => abandoned++);
+
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 1.1);
+            isConnected = true;
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.9);
+            Assert.Equal((1, 0), (cleanups.Pending, abandoned));
+
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.2);
+            Assert.Equal((0, 1), (cleanups.Pending, abandoned));
+        });
+
+    [Fact]
+    public Task Cleanup_that_keeps_failing_stops_when_it_is_disposed() =>
+        Scenario.RunAsync(async site =>
+        {
+            var calls = new BackgroundCleanups(() => false, site.Clock, new FakeLogger<BackgroundCleanups>());
+            calls.Run(() => throw new StoreUnavailableException("ZooKeeper is unavailable."));
+
+            await calls.DisposeAsync();
+
+            await Eventually.TrueAsync("the retries have stopped", () => calls.Pending == 0, s_soon);
+        });
+}

@@ -1,0 +1,160 @@
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+using static LockService.Store.Tests.Commit.TestWrites;
+
+namespace LockService.Store.Tests.Commit;
+
+/// <summary>
+/// Tests how <see cref="CommitPipelines"/> routes contended writes, and rejects writes beyond its limits or their deadlines.
+/// </summary>
+public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    [Fact]
+    public async Task Conflicting_writes_get_their_own_pipelines_so_that_other_writes_are_not_resent()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/hot"));
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.Equal(ErrorCode.BadVersion, (await instance.CommitAsync(Collision())).Error);
+        }
+
+        int before = Multis(instance);
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult>[] colliding = [.. Enumerable.Range(0, 10).Select(_ => instance.CommitAsync(Collision()))];
+        Task<CommitResult>[] others = [.. Enumerable.Range(0, 10).Select(i => instance.CommitAsync(Creation($"/{i}")))];
+        instance.Proxy.Resume();
+        CommitResult[] results = await Task.WhenAll(others);
+        await Task.WhenAll(colliding);
+
+        Assert.All(results, result => Assert.True(result.Committed));
+        string[] markers = [.. (await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names.Order()];
+        Assert.Equal(1 + colliding.Length, markers.Length);
+        // The sequence znode of the common pipeline counts its committed batches: the creation of /hot, then one or two batches for the ten
+        // other writes. The three conflicts at the start do not count, because a failed batch changes nothing.
+        Assert.InRange((await instance.Direct.ExistsAsync($"/lockservice/commit/{markers[0]}"))!.Value.Version, 2, 3);
+        // One transaction for each of the ten conflicting writes, and one or two for the other writes. So nothing was resent.
+        Assert.InRange(Multis(instance) - before, 11, 12);
+    }
+
+    [Fact]
+    public async Task Large_contended_writes_are_spread_over_the_pipelines_instead_of_being_rejected()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/hot"));
+        for (int i = 0; i < 3; i++)
+        {
+            await instance.CommitAsync(Collision());
+        }
+
+        await instance.MeasureRequestLimitAsync();
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        byte[] body = new byte[500_000];
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult>[] waiting =
+        [
+            .. Enumerable
+                .Range(0, 32 * 20)
+                .Select(i =>
+                    instance.Pipelines.CommitAsync(
+                        new AtomicWrite("/hot").SetData("/hot", i % 32 == 0 ? body : default, 17),
+                        s_unlimited,
+                        leaving.Token
+                    )
+                ),
+        ];
+
+        Assert.DoesNotContain(waiting, write => write.IsCompleted);
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        instance.Proxy.Resume();
+    }
+
+    [Fact]
+    public async Task Writes_beyond_20000_pending_are_rejected_at_once_and_not_applied()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        Task<CommitResult> first = await StallAsync(instance);
+        Task<CommitResult>[] waiting = [.. Enumerable.Range(0, 20_000).Select(_ => CommitAsync(instance, Check()))];
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => CommitAsync(instance, Creation("/refused")));
+
+        instance.Proxy.Resume();
+        CommitResult[] results = await Eventually.CompletesAsync(
+            "the waiting calls complete",
+            Task.WhenAll(waiting),
+            TimeSpan.FromMinutes(2)
+        );
+        await first;
+        Assert.All(results, result => Assert.True(result.Committed));
+        Assert.Null(await instance.Direct.ExistsAsync("/refused"));
+        Assert.True((await instance.CommitAsync(Creation("/again"))).Committed);
+    }
+
+    [Fact]
+    public async Task Writes_beyond_64_MiB_pending_are_rejected_at_once()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.MeasureRequestLimitAsync();
+        Task<CommitResult> first = await StallAsync(instance);
+        byte[] body = new byte[900_000];
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult>[] waiting =
+        [
+            .. Enumerable
+                .Range(0, 74)
+                .Select(i =>
+                    instance.Pipelines.CommitAsync(
+                        new AtomicWrite($"{i}").Create($"/large{i}", body, CreateMode.Persistent),
+                        s_unlimited,
+                        leaving.Token
+                    )
+                ),
+        ];
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            CommitAsync(instance, new AtomicWrite("x").Create("/refused", body, CreateMode.Persistent))
+        );
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        instance.Proxy.Resume();
+        await first;
+    }
+
+    [Fact]
+    public Task Write_whose_deadline_has_passed_is_not_sent() =>
+        Scenario.RunAsync(async site =>
+        {
+            CommitPipelines pipelines = site.Start().Get<CommitPipelines>();
+            Deadline deadline = pipelines.NewDeadline();
+            await site.PassAsync(deadline.Remaining(site.Clock));
+            AtomicWrite write = new AtomicWrite("/late").Create("/late", default, CreateMode.Persistent);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));
+
+            Assert.Null(await site.Observer.ExistsAsync("/late"));
+        });
+
+    [Fact]
+    public Task Timeout_without_a_conflict_names_a_slow_ZooKeeper_as_a_possible_cause() =>
+        Scenario.RunAsync(async site =>
+        {
+            CommitPipelines pipelines = site.Start().Get<CommitPipelines>();
+            Deadline deadline = pipelines.NewDeadline();
+            await site.PassAsync(deadline.Remaining(site.Clock));
+            AtomicWrite write = new AtomicWrite("/late").Create("/late", default, CreateMode.Persistent);
+
+            var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));
+
+            Assert.Contains("ZooKeeper is responding slowly", failure.Message, StringComparison.Ordinal);
+        });
+
+    private static AtomicWrite Check() => new AtomicWrite("/").Check("/", -1);
+
+    private static AtomicWrite Collision() => new AtomicWrite("/hot").SetData("/hot", default, 17);
+}

@@ -1,0 +1,34 @@
+using LockService.Recipes.Testing;
+using LockService.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+using static LockService.Store.Tests.Commit.TestWrites;
+
+namespace LockService.Store.Tests.Commit;
+
+/// <summary>Tests that <see cref="RecentTransactions"/> bounds an instance's use of ZooKeeper's commit log cache.</summary>
+public sealed class RecentTransactionsTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    [Fact]
+    public async Task Concurrent_pipelines_share_the_allowance_for_the_commit_log_cache()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/warm"));
+        ZooKeeperClient client = instance.Sessions.Current;
+        var recent = new RecentTransactions(() => 1_000);
+        await recent.ReserveAsync(client, "/warm", 900, default);
+        int before = instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync);
+
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task[] lanes = [.. Enumerable.Range(0, 4).Select(_ => recent.ReserveAsync(client, "/warm", 500, default))];
+        instance.Proxy.Resume();
+        await Task.WhenAll(lanes);
+
+        // ZooKeeper keeps its last 500 transactions in memory, and the instance may use 1,000 bytes of that cache. Before exceeding that
+        // allowance, it evicts its earlier transactions by sending 500 tiny ones. With 900 bytes in use, the first of the four 500-byte
+        // transactions needs an eviction. The second fits beside it, and the third needs another eviction.
+        // The proxy counts a transaction that only checks a znode as a sync.
+        Assert.Equal(2 * 500, instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync) - before);
+    }
+}

@@ -1,0 +1,29 @@
+using LockService.Recipes.Testing;
+using LockService.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+
+namespace LockService.Store.Tests.Commit;
+
+/// <summary>Builds writes, and sends them to the commit pipelines of an instance.</summary>
+internal static class TestWrites
+{
+    internal static readonly Deadline s_unlimited = new(long.MaxValue);
+
+    internal static async Task<Task<CommitResult>> StallAsync(TestInstance instance)
+    {
+        await instance.CommitAsync(Creation("/warm"));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = CommitAsync(instance, Creation("/first"));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        return first;
+    }
+
+    internal static Task<CommitResult> CommitAsync(TestInstance instance, AtomicWrite write) =>
+        instance.Pipelines.CommitAsync(write, s_unlimited, CancellationToken.None);
+
+    internal static AtomicWrite Creation(string path, string? resource = null) =>
+        new AtomicWrite(resource ?? path).Create(path, default, CreateMode.Persistent);
+
+    internal static int Multis(TestInstance instance) => instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi);
+}

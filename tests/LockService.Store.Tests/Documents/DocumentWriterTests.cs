@@ -1,0 +1,119 @@
+using LockService.Recipes;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Preview.Configuration.Storage;
+using LockService.Recipes.Testing;
+using LockService.Simulation;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Store.Tests.Documents;
+
+/// <summary>
+/// Tests how <see cref="DocumentWriter{T, TOutcome}"/> retries a failed write, and treats the changes that arrive in the meantime.
+/// </summary>
+public sealed class DocumentWriterTests
+{
+    /// <summary>The first write that ends a lease with a bound key always fails, because the writer does not yet know of the key.</summary>
+    [Fact]
+    public Task Steady_releases_of_leases_with_bound_keys_do_not_starve_each_other() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
+            var shared = new AcquireOptions { Owner = "me", Mode = LockMode.Shared };
+            var leaseIds = new List<string>();
+            for (int i = 0; i < 120; i++)
+            {
+                LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
+                var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
+                await instance.Configuration.PutAsync($"key-{i}", value, StateCondition.None, null);
+                leaseIds.Add(grant.LeaseId);
+            }
+
+            var releases = new List<Task<TimeSpan>>();
+            foreach (string leaseId in leaseIds)
+            {
+                releases.Add(TimeReleaseAsync(leaseId));
+                await site.PassAsync(TimeSpan.FromMilliseconds(25));
+            }
+
+            Assert.InRange((await Task.WhenAll(releases)).Max(), TimeSpan.Zero, TimeSpan.FromMilliseconds(250));
+
+            async Task<TimeSpan> TimeReleaseAsync(string leaseId)
+            {
+                TimeSpan began = site.Now;
+                Assert.True(await instance.Locks.ReleaseAsync("l", leaseId));
+                return site.Now - began;
+            }
+        });
+
+    [Fact]
+    public Task Expiry_of_a_lease_with_a_bound_key_requests_no_turn() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
+            var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
+            var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
+            await instance.Configuration.PutAsync("key", value, StateCondition.None, null);
+
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options with { Wait = TimeSpan.FromMinutes(1) }, default));
+
+            // The first request for a turn creates this directory.
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/turns"));
+        });
+
+    [Fact]
+    public Task New_change_does_not_time_out_with_a_retry_whose_deadline_is_near() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination slow = site.Start(network: network);
+            Coordination other = site.Start();
+            for (int i = 0; i < 3; i++)
+            {
+                await IncrementAsync(slow);
+                await IncrementAsync(other);
+            }
+
+            // The conflict is reported 50 ms before the deadline, and the reply to the retry takes 200 ms.
+            network.Stall(TimeSpan.FromMilliseconds(2_450), ProxyDirections.ToClient);
+            Task old = IncrementAsync(slow);
+            await site.PassAsync(TimeSpan.FromMilliseconds(2_440));
+            network.Latency = TimeSpan.FromMilliseconds(100);
+            Task<IncrementResult> recent = IncrementAsync(slow);
+
+            await Assert.ThrowsAnyAsync<CoordinationException>(() => old);
+            Assert.InRange((await recent).Value, 7, 8);
+        });
+
+    /// <summary>A turn lasts at most 250 ms, so here each turn has timed out when its read returns.</summary>
+    [Fact]
+    public Task Change_is_rejected_in_time_if_a_read_takes_longer_than_a_turn() =>
+        Scenario.RunAsync(async site =>
+        {
+            TimeSpan latency = TimeSpan.FromMilliseconds(130);
+            VirtualNetwork network = site.NewNetwork();
+            Coordination slow = site.Start(network: network);
+            Coordination other = site.Start();
+            await IncrementAsync(slow);
+            await IncrementAsync(other);
+            await IncrementAsync(slow);
+            network.Latency = latency;
+
+            await IncrementAsync(other);
+            Task<IncrementResult> bounded = IncrementAsync(slow, max: 8);
+            for (int i = 0; i < 4; i++)
+            {
+                await site.PassAsync(latency);
+                await IncrementAsync(other);
+            }
+
+            Assert.Equal(new IncrementResult(8, 8, false), await bounded);
+        });
+
+    private static Task<IncrementResult> IncrementAsync(Coordination instance, long max = long.MaxValue) =>
+        instance.Counters.IncrementAsync("c", new IncrementOptions { Max = max }, default);
+}

@@ -1,0 +1,194 @@
+using System.Globalization;
+using System.Text;
+using LockService.Recipes;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Instances;
+using LockService.Store.Sessions;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Store.Tests.Instances;
+
+/// <summary>Tests that the <see cref="SharedClock"/> of every instance shows the same time, through restarts and partitions.</summary>
+/// <remarks>A round trip takes 0.4 ms unless a test says otherwise.</remarks>
+public sealed class SharedClockTests
+{
+    private const int ToleranceMs = 10;
+
+    [Fact]
+    public Task Clock_continues_from_the_stored_value_and_never_runs_faster_than_real_time() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination one = site.StartWithoutUpkeep();
+            SharedClock time = one.Get<SharedClock>();
+            await one.Get<SessionManager>().ConnectedAsync(default);
+            await site.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
+            TimeSpan begin = site.Now;
+            time.Start(() => true);
+            await time.KnownAsync(default);
+            long known = time.Now;
+
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+
+            Assert.InRange(known, 5_000_000, 5_000_000 + (site.Now - begin).TotalMilliseconds);
+            // The clock sets itself back by a millisecond whenever it reads its znode, so that an instance with a fast hardware clock
+            // cannot drift ahead of the others. After a minute it may therefore be up to 100 ms behind.
+            Assert.InRange(time.Now, 5_059_900, 5_000_000 + (site.Now - begin).TotalMilliseconds);
+            string written = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
+            Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
+        });
+
+    [Fact]
+    public Task Instance_that_starts_while_no_instance_is_elected_to_write_the_time_agrees_with_the_running_clock() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination one = site.StartWithoutUpkeep();
+            await using Coordination late = site.StartWithoutUpkeep();
+            one.Get<SharedClock>().Start(() => false);
+            await one.Get<SharedClock>().KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+
+            late.Get<SharedClock>().Start(() => true);
+            await late.Get<SharedClock>().KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            Assert.InRange(one.Get<SharedClock>().Now, 60_000, site.Now.TotalMilliseconds);
+            Assert.InRange(Math.Abs(one.Get<SharedClock>().Now - late.Get<SharedClock>().Now), 0, ToleranceMs);
+        });
+
+    /// <summary>
+    /// An instance records start times with <c>Latest</c>, and any instance checks the end against its own <c>Now</c>. If the new
+    /// instance's <c>Latest</c> were behind the other instance's <c>Now</c>, a duration such as a message delay would end early.
+    /// </summary>
+    [Fact]
+    public Task Newly_synchronized_instance_records_no_start_time_that_is_behind_the_running_clock() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination running = site.StartWithoutUpkeep();
+            running.Get<SharedClock>().Start(() => true);
+            await running.Get<SharedClock>().KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            await using Coordination late = site.StartWithoutUpkeep(network: network);
+
+            late.Get<SharedClock>().Start(() => false);
+            await late.Get<SharedClock>().KnownAsync(default);
+
+            Assert.InRange(late.Get<SharedClock>().Latest - running.Get<SharedClock>().Now, 0, 100);
+        });
+
+    [Fact]
+    public Task Clock_does_not_jump_when_a_partitioned_instance_returns() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination away = site.StartWithoutUpkeep(network: network);
+            away.Get<SharedClock>().Start(() => true);
+            await away.Get<SharedClock>().KnownAsync(default);
+            network.Refuse(TimeSpan.FromSeconds(20));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromSeconds(10));
+            await using Coordination other = site.StartWithoutUpkeep();
+            other.Get<SharedClock>().Start(() => false);
+            await other.Get<SharedClock>().KnownAsync(default);
+            long known = other.Get<SharedClock>().Now;
+
+            await site.PassAsync(TimeSpan.FromSeconds(20));
+
+            Assert.InRange(other.Get<SharedClock>().Now - known, 19_000, 20_000);
+            Assert.InRange(Math.Abs(other.Get<SharedClock>().Now - away.Get<SharedClock>().Now), 0, ToleranceMs);
+        });
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(400)]
+    [InlineData(700)]
+    public Task Instance_that_starts_between_two_ticks_synchronizes_promptly_and_is_not_behind(int sinceTickMs) =>
+        Scenario.RunAsync(async site =>
+        {
+            SharedClock running = site.Start().Get<SharedClock>();
+            await running.KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(7_500 + sinceTickMs));
+
+            TimeSpan started = site.Now;
+            SharedClock newcomer = site.Start().Get<SharedClock>();
+            await newcomer.KnownAsync(default);
+
+            Assert.InRange(running.Now - newcomer.Now, -ToleranceMs, ToleranceMs);
+            Assert.InRange(site.Now - started, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+        });
+
+    [Fact]
+    public Task Delayed_reply_to_a_time_request_is_discarded() =>
+        Scenario.RunAsync(async site =>
+        {
+            SharedClock running = site.Start().Get<SharedClock>();
+            await running.KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination newcomer = site.StartWithoutUpkeep(network: network);
+            await newcomer.Get<SessionManager>().ConnectedAsync(default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            network.StallAtNext(RequestKind.SetData, TimeSpan.FromMilliseconds(600));
+            newcomer.Get<SharedClock>().Start(() => false);
+            await newcomer.Get<SharedClock>().KnownAsync(default);
+
+            Assert.False(network.IsFaultWaiting);
+            Assert.InRange(running.Now - newcomer.Get<SharedClock>().Now, -ToleranceMs, ToleranceMs);
+        });
+
+    [Fact]
+    public Task Now_and_Latest_of_a_partitioned_instance_enclose_the_time_of_a_connected_instance() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            SharedClock partitioned = site.Start(network: network).Get<SharedClock>();
+            SharedClock connected = site.Start().Get<SharedClock>();
+            await Task.WhenAll(partitioned.KnownAsync(default), connected.KnownAsync(default));
+
+            network.Stall(TimeSpan.FromSeconds(5));
+            await site.PassAsync(TimeSpan.FromSeconds(4));
+
+            Assert.False(partitioned.IsKnown);
+            Assert.InRange(connected.Now, partitioned.Now, partitioned.Latest + ToleranceMs);
+        });
+
+    [Fact]
+    public Task Clocks_are_synchronized_again_as_soon_as_an_outage_of_all_instances_ends() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            SharedClock[] clocks = [site.Start(network: network).Get<SharedClock>(), site.Start(network: network).Get<SharedClock>()];
+            await Task.WhenAll(clocks.Select(clock => clock.KnownAsync(default)));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            network.Stall(TimeSpan.FromSeconds(2.5));
+            await site.PassAsync(TimeSpan.FromSeconds(2.6));
+
+            Assert.All(clocks, clock => Assert.True(clock.IsKnown));
+            Assert.InRange(clocks[0].Now - clocks[1].Now, -ToleranceMs, ToleranceMs);
+        });
+
+    [Fact]
+    public Task Now_and_Latest_enclose_the_true_time_on_a_slow_network_and_converge_when_it_recovers() =>
+        Scenario.RunAsync(async site =>
+        {
+            SharedClock near = site.Start().Get<SharedClock>();
+            await near.KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(150);
+            SharedClock distant = site.Start(network: network).Get<SharedClock>();
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+
+            for (int i = 0; i < 100; i++)
+            {
+                Assert.True(distant.IsKnown);
+                Assert.InRange(near.Now, distant.Now, distant.Latest);
+                await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            }
+
+            network.Latency = TimeSpan.FromMilliseconds(0.2);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            Assert.InRange(distant.Latest - near.Now, -ToleranceMs, ToleranceMs);
+        });
+}

@@ -1,0 +1,122 @@
+using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Sessions;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Store.Tests.Sessions;
+
+/// <summary>
+/// Tests that <see cref="OutageHistory"/> keeps the time in which an instance is unready out of every TTL, whatever the cause and however
+/// short it is.
+/// </summary>
+public sealed class OutageHistoryTests
+{
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    private static readonly AcquireOptions s_lease = new() { Owner = "holder", Ttl = 5 * s_second };
+
+    [Fact]
+    public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
+            TimeSpan granted = site.Now;
+
+            for (int i = 0; i < 300 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            {
+                if (i % 40 == 0)
+                {
+                    network.Refuse(0.3 * s_second);
+                    network.Cut();
+                }
+
+                await site.PassAsync(0.1 * s_second);
+            }
+
+            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), 28);
+        });
+
+    /// <summary>The ZooKeeper client limits its rate of reconnects, so the instance is ready for only about a third of the time.</summary>
+    [Fact]
+    public Task Outages_in_quick_succession_add_their_length_and_at_most_5s_to_a_lease() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 10 * s_second }, default));
+            TimeSpan ready = TimeSpan.Zero;
+
+            for (int i = 0; ready < 20 * s_second && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            {
+                if (i % 15 == 0)
+                {
+                    network.Refuse(0.3 * s_second);
+                    network.Cut();
+                }
+
+                await site.PassAsync(0.1 * s_second);
+                ready += instance.Get<SessionManager>().IsReady ? 0.1 * s_second : TimeSpan.Zero;
+            }
+
+            Assert.InRange(ready.TotalSeconds, 10, 18);
+        });
+
+    [Fact]
+    public Task Overlapping_causes_are_counted_once() =>
+        Scenario.RunAsync(async site =>
+        {
+            var outages = new OutageHistory(site.Clock);
+            outages.EndIf(() => true);
+            long stalledAt = site.Clock.GetTimestamp();
+
+            await site.PassAsync(2 * s_second);
+            outages.Begin(site.Clock.GetTimestamp());
+            outages.Begin(stalledAt);
+            outages.EndIf(() => false);
+            await site.PassAsync(s_second);
+            outages.EndIf(() => true);
+            outages.Begin(stalledAt);
+            outages.EndIf(() => true);
+
+            Assert.Equal(3, outages.Total.TotalSeconds, precision: 1);
+        });
+
+    /// <summary>ZooKeeper's followers keep their connections while the leader is frozen, but commit nothing.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Locks_and_messages_outlive_a_stall_in_which_the_connection_stays_open()
+    {
+        await using var server = new InMemoryTestServer();
+        using var link = new Link(server.Port);
+        await using var instances = TestInstances.On(server);
+        Coordination instance = instances.Start($"127.0.0.1:{link.Port}", options =>
+            options with
+            {
+                SessionTimeout = 60 * s_second,
+                StoreDeadline = 2.5 * s_second,
+            }
+        );
+        SessionManager sessions = instance.Get<SessionManager>();
+        await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
+        await instance.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
+        Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease.Ttl, null, default));
+        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease, default));
+        Task disconnected = sessions.Current.Status.Next;
+
+        link.Stall();
+        await Eventually.TrueAsync("the instance is unready for longer than the TTL", () => sessions.Outages.Current > 6 * s_second);
+        link.Resume();
+        await Eventually.TrueAsync("the instance is ready again", () => sessions.IsReady);
+
+        // Each of these calls waits for a second, in which the instance could expire the leases.
+        Task<AcquireResult> rival = instance.Locks.AcquireAsync("a", new AcquireOptions { Owner = "rival", Wait = s_second }, default);
+        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, s_second, s_lease.Ttl, null, default));
+        Assert.IsNotType<AcquireResult.Granted>(await rival);
+        Assert.False(disconnected.IsCompleted);
+    }
+}
