@@ -128,8 +128,8 @@ public sealed class CallRoundTripTests
     public Task Client_that_replays_keys_in_a_loop_soon_causes_no_failed_writes(int keys) =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination first = site.StartWithoutUpkeep();
-            await using Coordination second = site.StartWithoutUpkeep();
+            await using Coordination first = site.StartWithoutSweeps();
+            await using Coordination second = site.StartWithoutSweeps();
             for (int i = 0; i < keys; i++)
             {
                 await IncrementAsync(first, i);

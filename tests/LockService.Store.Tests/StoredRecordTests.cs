@@ -85,7 +85,7 @@ public sealed class StoredRecordTests
         Scenario.RunAsync(async site =>
         {
             var lease = TimeSpan.FromMinutes(1);
-            await using (Coordination newer = site.StartWithoutUpkeep())
+            await using (Coordination newer = site.StartWithoutSweeps())
             {
                 await newer.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
                 Assert.Single(await newer.Queues.DequeueAsync("q", 1, TimeSpan.Zero, lease, default));

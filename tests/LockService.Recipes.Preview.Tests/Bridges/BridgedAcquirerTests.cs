@@ -240,7 +240,7 @@ public sealed class BridgedAcquirerTests
                     Key = new KeyedRequest("test", "key", new byte[32]),
                 };
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination first = site.StartWithoutUpkeep(Bridged, network);
+            await using Coordination first = site.StartWithoutSweeps(Bridged, network);
             LockRecipe second = site.Start(Bridged).Locks;
             string holder = await EnterAsync(site, "report");
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);

@@ -88,7 +88,7 @@ public sealed class ConfigurationListTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             string[] keys = [.. Enumerable.Range(0, 250).Select(i => $"{i:D4}{new string('%', 196)}")];
             foreach (string key in keys)
             {

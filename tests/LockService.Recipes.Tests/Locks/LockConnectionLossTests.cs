@@ -58,7 +58,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             await site.PassAsync(s_moment);
             network.Strike(fault, kind);
 
@@ -74,7 +74,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LockRecipe other = site.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
@@ -95,7 +95,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LockRecipe other = site.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
@@ -116,7 +116,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
@@ -194,7 +194,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
@@ -211,7 +211,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 

@@ -287,7 +287,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination away = site.StartWithoutUpkeep(
+            await using Coordination away = site.StartWithoutSweeps(
                 options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );

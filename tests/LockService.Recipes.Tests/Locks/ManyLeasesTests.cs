@@ -80,8 +80,8 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     public Task Renewing_or_releasing_1000_leases_takes_few_transactions_even_with_a_stale_cache() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination first = site.StartWithoutUpkeep();
-            await using Coordination second = site.StartWithoutUpkeep();
+            await using Coordination first = site.StartWithoutSweeps();
+            await using Coordination second = site.StartWithoutSweeps();
             LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable
                     .Range(0, ManyLeases.MaxLeases)

@@ -200,7 +200,7 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     public Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
 
             instance.Drain();

@@ -70,7 +70,7 @@ public sealed class QueueRoundTripTests
     public Task Dequeue_takes_three_round_trips_after_an_unexpected_conflict_and_one_again_when_the_conflicts_stop() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination other = site.StartWithoutUpkeep();
+            await using Coordination other = site.StartWithoutSweeps();
             QueueRecipe queues = site.StartDistant(1, RoundTripMs / 2)[0].Queues;
             TimeSpan minute = TimeSpan.FromMinutes(1);
             await queues.EnqueueAsync("q", TestMessages.Bodies(0, 1), default);

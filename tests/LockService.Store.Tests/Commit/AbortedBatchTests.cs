@@ -19,7 +19,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync("x", new AcquireOptions { Owner = "me" }, default)
             );
@@ -41,7 +41,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
 
@@ -61,7 +61,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
             AtomicWrite creation = new AtomicWrite("a").Create("/parent/child", default, CreateMode.Persistent);

@@ -108,7 +108,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             var unclaimed = new TaskCompletionSource<CommitResult>();
@@ -131,7 +131,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             network.CutBeforeForwarding(RequestKind.Multi);

@@ -68,7 +68,7 @@ public sealed class FuzzySnapshotReplayTests
         Scenario.RunAsync(async site =>
         {
             IEnumerable<LoggedTransaction> transactions = site.RecordTransactions();
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             var samples = new UsageSamples(instance.Get<StoreReader>(), "/lockservice");
             for (int round = 0; round < 2; round++)
             {

@@ -76,7 +76,7 @@ public sealed class RecreatedDocumentTests
         Scenario.RunAsync(async site =>
         {
             Coordination sweeping = site.Start();
-            await using Coordination frozen = site.StartWithoutUpkeep();
+            await using Coordination frozen = site.StartWithoutSweeps();
             await sweeping.Counters.SetAsync("c", 1, StateCondition.None, default);
             await sweeping.Counters.RemoveAsync("c", StateCondition.None, default);
             DocumentDeletion deletion = await DocumentDeletion.BeginAsync(

@@ -117,7 +117,7 @@ public sealed class RecordSweeperTests
         Scenario.RunAsync(async site =>
         {
             TimeSpan retention = TimeSpan.FromHours(24);
-            await using Coordination instance = site.StartWithoutUpkeep(options => options with { IdempotencyRetention = retention });
+            await using Coordination instance = site.StartWithoutSweeps(options => options with { IdempotencyRetention = retention });
             var clock = new FakeTimeProvider();
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             HashSet<int> sizes = [];
@@ -138,7 +138,7 @@ public sealed class RecordSweeperTests
     public Task Wall_clock_jumps_delete_nothing() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             var clock = new FaultyClock(site.Clock);
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             await IncrementAsync(instance, "k");
@@ -157,7 +157,7 @@ public sealed class RecordSweeperTests
     public Task Former_sweeper_does_not_delete_a_new_record_that_reuses_an_expired_key() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             await using RecordSweeper former = NewSweeper(instance, site.Clock);
             await using RecordSweeper current = NewSweeper(instance, site.Clock);
             await IncrementAsync(instance, "k");
@@ -177,8 +177,8 @@ public sealed class RecordSweeperTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork slow = site.NewNetwork();
-            await using Coordination distant = site.StartWithoutUpkeep(network: slow);
-            await using Coordination near = site.StartWithoutUpkeep();
+            await using Coordination distant = site.StartWithoutSweeps(network: slow);
+            await using Coordination near = site.StartWithoutSweeps();
             await using RecordSweeper former = NewSweeper(distant, site.Clock);
             await using RecordSweeper current = NewSweeper(near, site.Clock);
             await IncrementAsync(distant, "k");

@@ -19,7 +19,7 @@ public sealed class SharedClockTests
     public Task Clock_continues_from_the_stored_value_and_never_runs_faster_than_real_time() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination one = site.StartWithoutUpkeep();
+            await using Coordination one = site.StartWithoutSweeps();
             SharedClock time = one.Get<SharedClock>();
             await one.Get<SessionManager>().ConnectedAsync(default);
             await site.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
@@ -42,8 +42,8 @@ public sealed class SharedClockTests
     public Task Instance_that_starts_while_no_instance_is_elected_to_write_the_time_agrees_with_the_running_clock() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination one = site.StartWithoutUpkeep();
-            await using Coordination late = site.StartWithoutUpkeep();
+            await using Coordination one = site.StartWithoutSweeps();
+            await using Coordination late = site.StartWithoutSweeps();
             one.Get<SharedClock>().Start(() => false);
             await one.Get<SharedClock>().KnownAsync(default);
             await site.PassAsync(TimeSpan.FromMinutes(1));
@@ -64,12 +64,12 @@ public sealed class SharedClockTests
     public Task Newly_synchronized_instance_records_no_start_time_that_is_behind_the_running_clock() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination running = site.StartWithoutUpkeep();
+            await using Coordination running = site.StartWithoutSweeps();
             running.Get<SharedClock>().Start(() => true);
             await running.Get<SharedClock>().KnownAsync(default);
             VirtualNetwork network = site.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(10);
-            await using Coordination late = site.StartWithoutUpkeep(network: network);
+            await using Coordination late = site.StartWithoutSweeps(network: network);
 
             late.Get<SharedClock>().Start(() => false);
             await late.Get<SharedClock>().KnownAsync(default);
@@ -82,13 +82,13 @@ public sealed class SharedClockTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination away = site.StartWithoutUpkeep(network: network);
+            await using Coordination away = site.StartWithoutSweeps(network: network);
             away.Get<SharedClock>().Start(() => true);
             await away.Get<SharedClock>().KnownAsync(default);
             network.Refuse(TimeSpan.FromSeconds(20));
             network.Cut();
             await site.PassAsync(TimeSpan.FromSeconds(10));
-            await using Coordination other = site.StartWithoutUpkeep();
+            await using Coordination other = site.StartWithoutSweeps();
             other.Get<SharedClock>().Start(() => false);
             await other.Get<SharedClock>().KnownAsync(default);
             long known = other.Get<SharedClock>().Now;
@@ -125,7 +125,7 @@ public sealed class SharedClockTests
             SharedClock running = site.Start().Get<SharedClock>();
             await running.KnownAsync(default);
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination newcomer = site.StartWithoutUpkeep(network: network);
+            await using Coordination newcomer = site.StartWithoutSweeps(network: network);
             await newcomer.Get<SessionManager>().ConnectedAsync(default);
             await site.PassAsync(TimeSpan.FromSeconds(5));
 

@@ -163,7 +163,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
     public Task Unused_index_closes_and_the_next_list_opens_another() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep(options => options with { MaxSmallDirectory = 0 });
+            await using Coordination instance = site.StartWithoutSweeps(options => options with { MaxSmallDirectory = 0 });
             await instance.Counters.SetAsync("a", 1, StateCondition.None, default);
             DirectoryIndex? index = await instance.Get<DirectoryIndexes>().FindAsync(site.Observer, Counters, default);
 

@@ -29,7 +29,7 @@ public sealed class LinearizableReadTests
     public Task Concurrent_reads_share_their_transactions_and_stale_reads_need_none(string read) =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             Task ReadAsync() =>
                 read switch
@@ -51,7 +51,7 @@ public sealed class LinearizableReadTests
     public Task Rejection_is_confirmed_by_a_transaction_even_if_its_request_allows_stale_reads() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             var bounded = new IncrementOptions { Max = 1 };
             await instance.Counters.IncrementAsync("c", bounded, default);
 
@@ -82,7 +82,7 @@ public sealed class LinearizableReadTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             ZooKeeperClient client = instance.Get<SessionManager>().Current;
             string[] pair = ["/".PadRight(600, 'a'), "/".PadRight(600, 'b')];

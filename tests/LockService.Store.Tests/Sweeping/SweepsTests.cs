@@ -18,7 +18,7 @@ public sealed class SweepsTests
     public Task Tombstones_are_deleted_while_the_queue_sweep_takes_minutes() =>
         Scenario.RunAsync(async site =>
         {
-            await using (Coordination near = site.StartWithoutUpkeep())
+            await using (Coordination near = site.StartWithoutSweeps())
             {
                 near.Get<SharedClock>().Start(() => true);
                 for (int queue = 0; queue < 4; queue++)
@@ -69,7 +69,7 @@ public sealed class SweepsTests
             sweeping.Get<Sweeps>().Add("a stuck sweep", stop => Task.Delay(Timeout.InfiniteTimeSpan, site.Clock, stop));
             sweeping.Lifecycle.StartBackgroundTasks();
             await site.PassAsync(TimeSpan.FromSeconds(1));
-            await using (Coordination gone = site.StartWithoutUpkeep())
+            await using (Coordination gone = site.StartWithoutSweeps())
             {
                 var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
                 await TestInstances.GrantedAsync(gone.Locks.AcquireAsync("orphan", options, default));

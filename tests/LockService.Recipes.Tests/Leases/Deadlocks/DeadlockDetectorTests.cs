@@ -15,8 +15,8 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_across_instances_is_reported_as_a_cycle_of_owners() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
-            await using Coordination there = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination there = site.StartWithoutSweeps();
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
@@ -33,7 +33,7 @@ public sealed class DeadlockDetectorTests
     public Task Plain_queue_is_not_reported_as_a_deadlock() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
@@ -63,7 +63,7 @@ public sealed class DeadlockDetectorTests
     public Task Threads_of_several_owners_that_queue_for_one_lock_are_not_reported_as_a_deadlock(string owners) =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             Task<AcquireResult> last = null!;
             foreach ((int i, char owner) in owners.Index())
             {
@@ -79,7 +79,7 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_is_found_although_its_owners_also_have_other_requests_waiting() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             foreach (string request in (string[])["a one", "b two", "a one", "b two", "a two", "b one"])
             {
                 _ = instance.Locks.AcquireAsync(request[2..], For(request[..1], seconds: 60), default);
@@ -95,7 +95,7 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_through_an_earlier_waiter_is_detected() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
             Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
             await site.PassAsync(s_moment);
@@ -120,7 +120,7 @@ public sealed class DeadlockDetectorTests
     public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             // Many locks make reading the wait-for graph slow, so that owner "a" releases one lock and waits for the other in the middle of
             // the read. The graph can then show a cycle that never existed.
             await Task.WhenAll(

@@ -36,11 +36,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Sweep_finds_a_new_holder_that_replaced_a_tracked_one() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             LeaseGrant before = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
             await sweep.RunAsync(default);
-            await using (Coordination there = site.StartWithoutUpkeep())
+            await using (Coordination there = site.StartWithoutSweeps())
             {
                 await there.Locks.ReleaseAsync("report", before.LeaseId);
                 await TestInstances.GrantedAsync(there.Locks.AcquireAsync("report", s_short, default));
@@ -55,11 +55,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Sweep_finds_a_new_shared_holder_next_to_a_tracked_one() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
-            await using (Coordination there = site.StartWithoutUpkeep())
+            await using (Coordination there = site.StartWithoutSweeps())
             {
                 await TestInstances.GrantedAsync(there.Locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared }, default));
             }
@@ -109,7 +109,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Expired_lock_leaves_no_znode() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_short, default));
             await sweep.RunAsync(default);
@@ -126,7 +126,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Holder_written_without_a_commit_pipeline_is_eventually_found() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
@@ -186,7 +186,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task With_10000_tracked_leases_only_short_ones_are_cached_and_long_ones_can_still_be_renewed_and_released() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination here = site.StartWithoutSweeps();
             var table = here.Get<LeaseTable>();
             for (int i = 0; i < LeaseTable.MaxFullyCached; i++)
             {
@@ -226,9 +226,9 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination sweeping = site.StartWithoutUpkeep();
-            await using Coordination dying = site.StartWithoutUpkeep(network: network);
-            await using Coordination third = site.StartWithoutUpkeep();
+            await using Coordination sweeping = site.StartWithoutSweeps();
+            await using Coordination dying = site.StartWithoutSweeps(network: network);
+            await using Coordination third = site.StartWithoutSweeps();
             await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("a", s_read, default));
             LeaseGrant second = await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("b", s_tenMinuteTry, default));
             Task waiting = Task.WhenAll(

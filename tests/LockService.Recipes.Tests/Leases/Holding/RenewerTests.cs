@@ -58,7 +58,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork far = site.NewNetwork();
-            await using Coordination stale = site.StartWithoutUpkeep(network: far);
+            await using Coordination stale = site.StartWithoutSweeps(network: far);
             LeaseGrant grant = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("l", s_hourTry, default));
             await site.Start().Locks.ReleaseAsync("l", grant.LeaseId);
             far.Latency = TimeSpan.FromMilliseconds(200);

@@ -176,7 +176,7 @@ public sealed class LongWaiterListTests
     public Task Lock_that_has_lost_a_page_of_holders_is_not_granted_until_it_is_force_released() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination first = site.StartWithoutUpkeep(options => options with { PageEntries = 2 });
+            await using Coordination first = site.StartWithoutSweeps(options => options with { PageEntries = 2 });
             await first.Locks.AcquireAsync("l", Options(0) with { Mode = LockMode.Shared }, default);
             await first.Locks.AcquireAsync("l", Options(1) with { Mode = LockMode.Shared }, default);
             LeaseGrant last = await TestInstances.GrantedAsync(

@@ -44,7 +44,7 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         {
             // This instance runs no background tasks, so all its requests are the test's.
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LockRecipe locks = instance.Locks;
             LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", first.LeaseId);
@@ -63,7 +63,7 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         {
             // This instance runs no background tasks, so all its requests are the test's.
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LockRecipe locks = instance.Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             int before = network.Requests;

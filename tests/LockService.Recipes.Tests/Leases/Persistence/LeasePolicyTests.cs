@@ -110,7 +110,7 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public Task Write_to_one_lock_is_decided_again_if_a_lock_that_it_only_read_was_recreated_with_the_same_version() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination stale = site.StartWithoutUpkeep();
+            await using Coordination stale = site.StartWithoutSweeps();
             Coordination other = site.Start();
             LeaseGrant first = await TestInstances.GrantedAsync(
                 stale.Locks.AcquireAsync("read", s_hourTry with { Owner = "first" }, default)

@@ -35,7 +35,7 @@ public sealed class LeaseRepairTests
     public Task Lock_stays_unavailable_for_the_ttl_and_the_lock_delay(int renewedTtl, int lockDelay, int unavailable) =>
         Scenario.RunAsync(async site =>
         {
-            await using (Coordination granting = site.StartWithoutUpkeep())
+            await using (Coordination granting = site.StartWithoutSweeps())
             {
                 AcquireOptions options = s_holder with { LockDelay = TimeSpan.FromSeconds(lockDelay) };
                 LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", options, default));
@@ -59,10 +59,10 @@ public sealed class LeaseRepairTests
     public Task Countdown_of_the_lost_znode_does_not_apply_to_its_replacement() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination granting = site.StartWithoutUpkeep();
+            await using Coordination granting = site.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             await site.PassAsync(s_ttl * 0.9);
-            await using (Coordination renewing = site.StartWithoutUpkeep())
+            await using (Coordination renewing = site.StartWithoutSweeps())
             {
                 Assert.NotNull(await renewing.Locks.RenewAsync("x", grant.LeaseId, null, default));
             }
@@ -78,8 +78,8 @@ public sealed class LeaseRepairTests
     public Task Delayed_expiry_of_the_lost_znode_does_not_end_its_replacement(bool isRepairedFirst) =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination slow = site.StartWithoutUpkeep();
-            await using Coordination other = site.StartWithoutUpkeep();
+            await using Coordination slow = site.StartWithoutSweeps();
+            await using Coordination other = site.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("x", s_holder, default));
             string path = Lease.Parse("/lockservice", grant.LeaseId)!.Path;
             NodeData beforeRenewal = (await site.Observer.GetDataAsync(path))!;
@@ -100,7 +100,7 @@ public sealed class LeaseRepairTests
     public Task Repaired_lease_cannot_be_renewed_from_a_cached_version() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination granting = site.StartWithoutUpkeep();
+            await using Coordination granting = site.StartWithoutSweeps();
             Coordination other = site.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
@@ -144,7 +144,7 @@ public sealed class LeaseRepairTests
         Scenario.RunAsync(async site =>
         {
             LeaseGrant grant;
-            await using (Coordination granting = site.StartWithoutUpkeep())
+            await using (Coordination granting = site.StartWithoutSweeps())
             {
                 grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             }
@@ -164,9 +164,9 @@ public sealed class LeaseRepairTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination slow = site.StartWithoutUpkeep(network: network);
-            await using Coordination granting = site.StartWithoutUpkeep();
-            await using Coordination other = site.StartWithoutUpkeep();
+            await using Coordination slow = site.StartWithoutSweeps(network: network);
+            await using Coordination granting = site.StartWithoutSweeps();
+            await using Coordination other = site.StartWithoutSweeps();
             await slow.Locks.GetAsync("x", default);
             await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             await LoseAsync(site, "x");
@@ -191,7 +191,7 @@ public sealed class LeaseRepairTests
     public Task Concurrent_repairs_of_different_locks_all_succeed() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             string[] names = [.. Enumerable.Range(0, 20).Select(i => $"x{i}")];
             foreach (string name in names)
             {

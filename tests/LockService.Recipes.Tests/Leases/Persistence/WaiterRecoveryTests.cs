@@ -50,7 +50,7 @@ public sealed class WaiterRecoveryTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork far = site.NewNetwork();
-            await using Coordination looking = site.StartWithoutUpkeep(network: far);
+            await using Coordination looking = site.StartWithoutSweeps(network: far);
             Coordination holding = site.Start();
             await TestInstances.GrantedAsync(holding.Locks.AcquireAsync("l", s_hourTry, default));
             await TestInstances.GrantedAsync(looking.Locks.AcquireAsync("other", s_hourTry, default));
@@ -118,7 +118,7 @@ public sealed class WaiterRecoveryTests
     private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(VirtualSite site, Coordination staying, int count)
     {
         VirtualNetwork network = site.NewNetwork();
-        Coordination dying = site.StartWithoutUpkeep(network: network);
+        Coordination dying = site.StartWithoutSweeps(network: network);
         // Warm up: the first grant to another instance creates the parent znodes that later grants need.
         LeaseGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_hourTry, default));
         Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_hourWait, default);

@@ -21,7 +21,7 @@ public sealed class LeaseTerminatorTests
     public Task Attempt_to_expire_a_lease_that_was_just_renewed_fails_promptly() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination observing = site.StartWithoutUpkeep();
+            await using Coordination observing = site.StartWithoutSweeps();
             Coordination renewing = site.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_hourTry, default));
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;

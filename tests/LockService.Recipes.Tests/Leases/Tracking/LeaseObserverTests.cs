@@ -76,7 +76,7 @@ public sealed class LeaseObserverTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(
+            await using Coordination instance = site.StartWithoutSweeps(
                 o => o with { StoreDeadline = TimeSpan.FromMilliseconds(100) },
                 network
             );

@@ -124,7 +124,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
@@ -168,7 +168,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(s_lasting, network);
+            await using Coordination instance = site.StartWithoutSweeps(s_lasting, network);
             await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             network.StallAtNext(RequestKind.Multi, s_stall);

@@ -20,7 +20,7 @@ public sealed class RemoteGrantWatcherTests
         {
             // This instance runs no background tasks, whose requests would be counted too.
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination here = site.StartWithoutUpkeep(network: network);
+            await using Coordination here = site.StartWithoutSweeps(network: network);
             LockRecipe locks = here.Locks;
             LockRecipe other = site.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
@@ -43,7 +43,7 @@ public sealed class RemoteGrantWatcherTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
+            await using Coordination instance = site.StartWithoutSweeps(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
             Coordination other = site.Start();
             LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hourTry, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, default);

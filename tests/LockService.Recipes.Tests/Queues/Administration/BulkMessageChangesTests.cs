@@ -123,7 +123,7 @@ public sealed class BulkMessageChangesTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             QueueRecipe queues = instance.Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, 100)]), default);
             network.StallAtNext(RequestKind.Multi, 3 * s_second);

@@ -25,13 +25,13 @@ public sealed class DeliverySweepTests
     public Task Sweep_expires_the_message_leases_of_a_dead_instance() =>
         Scenario.RunAsync(async site =>
         {
-            await using (Coordination dead = site.StartWithoutUpkeep())
+            await using (Coordination dead = site.StartWithoutSweeps())
             {
                 await dead.Queues.EnqueueAsync("q", Bodies(1), s_never);
                 await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never);
             }
 
-            await using Coordination other = site.StartWithoutUpkeep();
+            await using Coordination other = site.StartWithoutSweeps();
             var queue = new QueueNodes(site.Observer, "q");
 
             await other.Get<DeliverySweep>().SweepAsync(s_never);
@@ -79,7 +79,7 @@ public sealed class DeliverySweepTests
             string lease = (await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default))[0].LeaseId;
             await site.PassAsync(40 * s_second);
             await instance.DisposeAsync();
-            await using (Coordination other = site.StartWithoutUpkeep())
+            await using (Coordination other = site.StartWithoutSweeps())
             {
                 await other.Queues.NackAsync("q", [lease], TimeSpan.Zero, default);
                 Assert.Single(await other.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default));

@@ -75,7 +75,7 @@ public sealed class DeliveryWriterTests
     public Task Late_commit_callback_for_the_previous_lease_does_not_stop_the_expiry_of_the_current_one() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination instance = site.StartWithoutUpkeep();
+            await using Coordination instance = site.StartWithoutSweeps();
             await instance.Queues.EnqueueAsync("q", [Message(1)], null, s_never);
             LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
             DeliveryId delivery = DeliveryId.Parse(first.LeaseId)!.Value;

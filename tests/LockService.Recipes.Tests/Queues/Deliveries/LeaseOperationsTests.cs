@@ -34,7 +34,7 @@ public sealed class LeaseOperationsTests
     public Task Ack_of_a_lease_from_a_deleted_queue_does_not_report_a_valid_lease_in_the_same_batch_as_lost() =>
         Scenario.RunAsync(async site =>
         {
-            await using Coordination stale = site.StartWithoutUpkeep();
+            await using Coordination stale = site.StartWithoutSweeps();
             QueueRecipe other = site.Start().Queues;
             await stale.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             LeasedMessage old = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));

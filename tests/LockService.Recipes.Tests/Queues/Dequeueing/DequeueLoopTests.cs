@@ -136,7 +136,7 @@ public sealed class DequeueLoopTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             await instance.Queues.EnqueueAsync("q", [Message(1)], null, s_never);
             network.StallAtNext(RequestKind.Multi, TimeSpan.FromMilliseconds(100));
             Task<IReadOnlyList<LeasedMessage>> served = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never);
@@ -157,7 +157,7 @@ public sealed class DequeueLoopTests
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await using Coordination instance = site.StartWithoutSweeps(network: network);
             await instance.Queues.EnqueueAsync("q", [Message(1), Message(2)], null, s_never);
             await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never);
             network.Stall(TimeSpan.FromSeconds(4));

@@ -150,7 +150,7 @@ public sealed class MessageTtlTests
             await stopped.DisposeAsync();
             await site.PassAsync(s_afterTtl);
             Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
-            await using Coordination fresh = site.StartWithoutUpkeep();
+            await using Coordination fresh = site.StartWithoutSweeps();
 
             Task<IReadOnlyList<LeasedMessage>> dequeue = fresh.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default);
             await site.PassAsync(TimeSpan.FromMilliseconds(200));
@@ -167,7 +167,7 @@ public sealed class MessageTtlTests
             await ArrangeAsync(queues, "ready");
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default)).LeaseId];
             await site.PassAsync(s_afterTtl);
-            await using Coordination fresh = site.StartWithoutUpkeep();
+            await using Coordination fresh = site.StartWithoutSweeps();
 
             Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
             await site.PassAsync(TimeSpan.FromMilliseconds(200));
@@ -202,7 +202,7 @@ public sealed class MessageTtlTests
     /// </summary>
     private static Coordination StartWithoutSweeps(VirtualSite site)
     {
-        Coordination instance = site.StartWithoutUpkeep();
+        Coordination instance = site.StartWithoutSweeps();
         instance.Get<SharedClock>().Start(() => true);
         return instance;
     }

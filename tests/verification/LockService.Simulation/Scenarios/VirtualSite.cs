@@ -109,7 +109,7 @@ internal sealed class VirtualSite
     /// <summary>Starts an instance that serves requests but runs no background sweeps. The test must dispose of it.</summary>
     /// <param name="change">Modifies the default settings.</param>
     /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
-    internal Coordination StartWithoutUpkeep(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
+    internal Coordination StartWithoutSweeps(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
         return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, runsBackgroundTasks: false);
