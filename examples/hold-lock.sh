@@ -74,9 +74,14 @@ call_for_lease() {
   response=$(call "$@") && response_has leaseId
 }
 
+# Exit code 75 means "try again". The service's other 4xx responses are final. A response without a code came from a proxy.
 give_up() {
   echo "Could not acquire the lock. $response" >&2
-  exit 75
+  case $response in
+    *'"code":"lock-held"'* | *'"code":"lease-lost"'* | *'"status":429,'*) exit 75 ;;
+    *'"status":4'??,*'"code":"'*) exit 125 ;;
+    *) exit 75 ;;
+  esac
 }
 
 # Runs on every exit. The lock is released only after the job's whole process group has been killed.

@@ -1,3 +1,4 @@
+using LockService.Api.Tests.Access;
 using LockService.Testing;
 using Xunit;
 
@@ -55,6 +56,69 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
             cutOff.ForEach(job => job.Dispose());
             suspendedJobs.ForEach(job => job.Dispose());
         }
+    }
+
+    [Fact]
+    public async Task Final_error_exits_with_125_instead_of_asking_for_a_retry()
+    {
+        foreach (HoldLockProgram program in await HoldLockProgram.BuildAllAsync(_directory))
+        {
+            using HeldJob job = HeldJob.Start(program, _directory, "*", Cluster.One.Address, "echo > $0");
+
+            Assert.Equal((125, false), (await job.ExitedAsync(), job.Runs));
+        }
+    }
+
+    [Theory]
+    [InlineData("read locks/report", "use counters/report:*")]
+    [InlineData("use locks/report", "read counters/report:*")]
+    public async Task Cron_script_fails_before_the_job_if_its_key_lacks_a_permission(params string[] permissions)
+    {
+        await using var service = new KeyedService();
+        await service.InitializeAsync();
+        string key = (await service.AddAsync(("cron", permissions)))[0].Text;
+        await File.WriteAllTextAsync(Path.Combine(_directory, ".curlrc"), $"oauth2-bearer = {key}");
+
+        await using Lockctl script = StartCronScript(service.Instance.Address.Port, "touch started");
+
+        Assert.Equal((1, false), (await script.EndAsync(), File.Exists(Path.Combine(_directory, "started"))));
+        Assert.Contains("You lack the permission", await script.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Cron_script_fails_if_only_a_proxy_confirms_that_the_run_is_recorded()
+    {
+        await using LoginProxy proxy = await LoginProxy.StartAsync();
+        using var link = new Link(Cluster.One.Address.Port);
+        await using Lockctl script = StartCronScript(link.Port, "touch started; until [ -e end ]; do sleep 0.05; done");
+        await Eventually.TrueAsync("the job runs", () => File.Exists(Path.Combine(_directory, "started")));
+
+        link.Retarget(proxy.Port);
+        await File.WriteAllTextAsync(Path.Combine(_directory, "end"), "");
+
+        Assert.Equal(1, await script.EndAsync());
+        Assert.Contains("Could not record the run.", await script.Errors, StringComparison.Ordinal);
+    }
+
+    /// <summary>Starts the cron tutorial's <c>once.sh</c>. Its curl commands read their options from <c>.curlrc</c> in the directory.</summary>
+    private Lockctl StartCronScript(int port, string job)
+    {
+        DocumentExample create = DocumentSection
+            .Read("docs/tutorials/cron-job.md")
+            .Single()
+            .Examples.Single(example => example.Command.StartsWith("cat > once.sh", StringComparison.Ordinal));
+        string script = $"""
+            cd "$CURL_HOME"
+            ln -s "$0" examples
+            printf '#!/bin/sh\n%s\n' "$1" > report.sh
+            chmod +x report.sh
+            {create.Command}
+            LOCKSERVICE_URL=http://127.0.0.1:{port} exec ./once.sh
+            """;
+        return Lockctl.StartCommand(
+            Cluster.One.Address,
+            [$"CURL_HOME={_directory}", "sh", "-ec", script, Repository.File("examples"), job]
+        );
     }
 
     private async Task RunsNoJobWithoutTheLockAsync(HoldLockProgram program)
