@@ -160,6 +160,48 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
         }
     }
 
+    [Theory]
+    [InlineData("docs/guides/errors-and-retries.md", "standby")]
+    [InlineData("docs/guides/locks.md", "staging")]
+    public async Task Curl_waiter_gets_its_lease_although_the_instance_did_not_notice_the_broken_connection(string page, string name)
+    {
+        string path = $"/v1/locks/{name}";
+        JsonNode held = (await Caller.PostAsync($"{path}/acquire", """{"ttlMs":600000}""")).Expect(200).Json;
+        using var firewall = new Link(Cluster.One.Address.Port);
+        using var balancer = new Link(firewall.Port);
+        using var waiter = new CurlWaiter(page, name, balancer.Port);
+        await QueuedAsync(path, 1);
+
+        balancer.Retarget(Cluster.One.Address.Port);
+        firewall.ResetOneSide(ProxyDirections.ToClient);
+        await Eventually.TrueAsync(
+            "the retry is rejected",
+            () => waiter.Response.Contains("idempotency-in-progress", StringComparison.Ordinal),
+            s_deadline
+        );
+        await ReleaseAsync(path, held);
+
+        await ReleaseAsync(path, await waiter.LeaseAsync());
+    }
+
+    [Fact]
+    public async Task Curl_waiters_get_the_lock_in_their_order_of_arrival()
+    {
+        const string Page = "docs/guides/errors-and-retries.md";
+        const string LockPath = "/v1/locks/standby";
+        JsonNode held = (await Caller.PostAsync($"{LockPath}/acquire", """{"ttlMs":600000}""")).Expect(200).Json;
+        using var first = new CurlWaiter(Page, "standby", Cluster.One.Address.Port);
+        await QueuedAsync(LockPath, 1);
+        using var second = new CurlWaiter(Page, "standby", Cluster.One.Address.Port);
+        await QueuedAsync(LockPath, 2);
+
+        await ReleaseAsync(LockPath, held);
+
+        JsonNode earlier = await first.LeaseAsync();
+        await ReleaseAsync(LockPath, earlier);
+        Assert.True((long)(await second.LeaseAsync())["fencingToken"]! > (long)earlier["fencingToken"]!);
+    }
+
     [Fact]
     public Task Not_found_from_a_proxy_is_retried() =>
         ForEachLanguageAsync(async language =>
@@ -192,6 +234,48 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
     private static Task ForEachLanguageAsync(Func<Language, Task> test) => Task.WhenAll(s_languages.Select(test));
 
     private async Task<JsonNode> LockAsync(Language language) => (await Caller.GetAsync(language.LockPath)).Expect(200).Json;
+
+    private Task QueuedAsync(string path, int waiters) =>
+        Eventually.TrueAsync(
+            $"{waiters} clients wait",
+            async () => (int)(await Caller.GetAsync(path)).Expect(200).Json["queueLength"]! == waiters,
+            s_deadline
+        );
+
+    private async Task ReleaseAsync(string path, JsonNode lease) =>
+        (await Caller.PostAsync($"{path}/release", $$"""{"leaseId":"{{lease["leaseId"]}}"}""")).Expect(204);
+
+    /// <summary>A guide's curl command that waits for the given lock, running in a directory of its own.</summary>
+    private sealed class CurlWaiter : IDisposable
+    {
+        private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-curl-").FullName;
+        private readonly Job _job;
+
+        internal CurlWaiter(string page, string name, int port)
+        {
+            string command = DocumentSection
+                .Read(page)
+                .SelectMany(section => section.Examples)
+                .Single(example => example.Command.Contains($"/{name}/acquire", StringComparison.Ordinal))
+                .Command.Replace("localhost:8080", $"127.0.0.1:{port}", StringComparison.Ordinal);
+            _job = new Job(new ProcessStartInfo("sh", ["-c", $"exec >&2; {command}"]) { WorkingDirectory = _directory });
+        }
+
+        /// <summary>The latest response; empty if there is none yet.</summary>
+        internal string Response => Directory.GetFiles(_directory) is [string file] ? File.ReadAllText(file) : "";
+
+        internal async Task<JsonNode> LeaseAsync()
+        {
+            await _job.SucceededAsync();
+            return JsonNode.Parse(Response)!;
+        }
+
+        public void Dispose()
+        {
+            _job.Dispose();
+            Directory.Delete(_directory, recursive: true);
+        }
+    }
 
     private sealed record Language(string Interpreter, string File)
     {
