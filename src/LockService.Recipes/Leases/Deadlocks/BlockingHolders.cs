@@ -31,6 +31,7 @@ internal sealed class BlockingHolders(
 {
     private const int MaxUnsaved = 10_000;
     private const int MaxStored = 100;
+    private const long StuckMs = 10 * 60_000;
 
     /// <summary>A holder that has kept no client out for this long is forgotten. A daily job returns sooner.</summary>
     private const long MemoryMs = 26 * 3_600_000;
@@ -80,23 +81,19 @@ internal sealed class BlockingHolders(
             (noted, _unsaved) = (_unsaved, []);
         }
 
-        Finding[]? saved = null;
+        Finding[] saved = [];
         try
         {
-            while (saved is null)
-            {
-                saved = await TrySaveAsync(noted.Values, cancellationToken);
-            }
+            saved = await SaveAsync(noted.Values, cancellationToken);
         }
         finally
         {
             // An instance that is cut off from ZooKeeper must not keep reporting a holder that has gone.
-            metrics.Blocking = [.. (saved ?? []).Select(Describe)];
+            metrics.Blocking = [.. saved.Select(Describe)];
         }
     }
 
-    /// <returns>Null if another instance has written the znode in the meantime.</returns>
-    private async Task<Finding[]?> TrySaveAsync(IEnumerable<BlockedPeriod> noted, CancellationToken cancellationToken)
+    private async Task<Finding[]> SaveAsync(IEnumerable<BlockedPeriod> noted, CancellationToken cancellationToken)
     {
         NodeData? stored = await store.ReadAsync((client, token) => client.GetDataAsync(_path, token), cancellationToken);
         BlockedPeriod[] before = Parse(stored);
@@ -120,11 +117,12 @@ internal sealed class BlockingHolders(
         }
         catch (RequestRejectedException e) when (e.Code is ErrorCode.BadVersion or ErrorCode.NodeExists)
         {
-            return null;
+            // Another instance has written the znode in the meantime.
+            return await SaveAsync(noted, cancellationToken);
         }
     }
 
-    /// <summary>Reads the resources, and merges the periods of each. If there are too many, the oldest holders are kept.</summary>
+    /// <summary>Reads the resources, and merges the periods of each. If there are too many, the highest ranks are kept.</summary>
     private async Task<Finding[]> MergeAsync(BlockedPeriod[] periods, CancellationToken cancellationToken)
     {
         List<Finding> found = [];
@@ -140,7 +138,7 @@ internal sealed class BlockingHolders(
             }
         }
 
-        return [.. found.OrderByDescending(finding => finding.Period.LastMs - finding.Holder.SinceMs).Take(MaxStored)];
+        return [.. found.OrderByDescending(finding => finding.Rank).Take(MaxStored)];
     }
 
     /// <summary>Merges the periods that a current holder has caused; null if there are none.</summary>
@@ -167,14 +165,16 @@ internal sealed class BlockingHolders(
         stored is null ? [] : StoredJson.Parse(stored.Data, BlockedPeriodJson.Default.BlockedPeriodArray) ?? [];
 
     private static BlockingHolder Describe(Finding found) =>
-        new(
-            found.Period.Kind,
-            found.Period.Name,
-            found.Holder.Owner,
-            TimeSpan.FromMilliseconds(found.Period.LastMs - found.Period.FirstMs)
-        );
+        new(found.Period.Kind, found.Period.Name, found.Holder.Owner, TimeSpan.FromMilliseconds(found.BlockedMs));
 
-    private sealed record Finding(BlockedPeriod Period, Holder Holder);
+    private sealed record Finding(BlockedPeriod Period, Holder Holder)
+    {
+        internal long BlockedMs => Period.LastMs - Period.FirstMs;
+
+        // Stuck holders rank highest, and the many brief leases of a busy service lowest. Between them the latest request wins, not the
+        // longest period: a new period has no length yet, and must be kept in order to grow.
+        internal (long, long, long) Rank => (BlockedMs / StuckMs, Math.Min(Period.LastMs - Holder.SinceMs, StuckMs), Period.LastMs);
+    }
 }
 
 /// <summary>The first and the last time, in Unix milliseconds, at which a client was kept out of a resource.</summary>

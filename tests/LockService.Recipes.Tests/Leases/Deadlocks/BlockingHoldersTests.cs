@@ -91,6 +91,40 @@ public sealed class BlockingHoldersTests
             Assert.Empty(await instance.Locks.GetBlockingAsync(default));
         });
 
+    [Fact]
+    public Task Stuck_holder_is_not_displaced_by_100_other_holders_that_each_kept_one_request_out() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await AcquireAsync([.. Hundred("before"), .. Hundred("after")]);
+            await site.PassAsync(TimeSpan.FromMinutes(15));
+            await AcquireAsync("job");
+            await RejectAsync(Hundred("before"));
+            await site.PassAsync(TimeSpan.FromMinutes(10));
+
+            await RejectAsync("job");
+            await AcquireAsync(Hundred("brief"));
+            await RejectAsync(Hundred("brief"));
+            await site.PassAsync(TimeSpan.FromMinutes(10));
+            await RejectAsync("job");
+            await RejectAsync(Hundred("after"));
+
+            BlockingHolder stuck = (await instance.Locks.GetBlockingAsync(default))[0];
+            Assert.Equal(("job", 12), (stuck.Name, (int)stuck.Blocking.TotalMinutes));
+
+            static string[] Hundred(string prefix) => [.. Enumerable.Range(0, 100).Select(number => $"{prefix}-{number}")];
+
+            Task AcquireAsync(params string[] names) =>
+                Task.WhenAll(names.Select(name => TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_holder, default))));
+
+            async Task RejectAsync(params string[] names)
+            {
+                AcquireResult[] results = await Task.WhenAll(names.Select(name => instance.Locks.AcquireAsync(name, s_holder, default)));
+                Assert.All(results, result => Assert.IsType<AcquireResult.Held>(result));
+                await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            }
+        });
+
     private static Lessor LessorOf(Coordination instance, string kind) =>
         instance.Get<IServiceProvider>().GetRequiredKeyedService<Lessor>(kind);
 
