@@ -44,8 +44,8 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
 
         await CheckPermissionAsync(signals.Stop);
         int exitCode = await LeasedJob.RunAsync(context, name, held, signals, _current);
-        bool wasSignalled = exitCode is > ExitCodes.Signal and <= ExitCodes.Signal + HighestSignal;
-        if (exitCode != 0 && (!countsFailures || wasSignalled || !held.IsHeld))
+        bool wasInterrupted = exitCode is ExitCodes.Lost or (> ExitCodes.Signal and <= ExitCodes.Signal + HighestSignal);
+        if (exitCode != 0 && (wasInterrupted || !countsFailures))
         {
             return exitCode;
         }

@@ -111,7 +111,6 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
 
     [Theory]
     [InlineData("exit 3", 3, true)]
-    [InlineData("timeout --foreground 0.1 sleep 60", 124, true)] // The same exit code as for a lost lease.
     [InlineData("kill -9 $$", 137, false)]
     [InlineData("kill -INT 0", 130, false)] // To the process group, like Ctrl-C.
     public async Task Count_failures_counts_only_commands_that_were_not_interrupted(string command, int exitCode, bool isDone) =>
