@@ -77,6 +77,7 @@ export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_gcServer=0
 
 # The integration tier reuses the Debug build of `dotnet test`. The other modes run long enough to gain from a Release build.
 configuration=release
+solution_configuration=Release
 analyzers=false
 hang_timeout=2h
 # A suite is a project directly in tests/, or one folder of the projects in integration/ and verification/. It is named by its namespace.
@@ -95,6 +96,7 @@ case $mode in
   integration)
     filter='(Category=Integration|Category=BothBuilds)&Category!=Long&Category!=Deploy'
     configuration=debug
+    solution_configuration=Integration
     analyzers=true
     # Longer than the fault suite's own deadlines, whose messages say more about a hang.
     hang_timeout=15m
@@ -124,7 +126,7 @@ case $mode in
   *) tests/prerequisites.sh & ;;
 esac
 installation=$!
-dotnet build --configuration "$configuration" -p:RunAnalyzers="$analyzers" --nologo --verbosity quiet -nodeReuse:false || exit
+dotnet build --configuration "$solution_configuration" -p:RunAnalyzers="$analyzers" --nologo --verbosity quiet -nodeReuse:false || exit
 wait "$installation" || exit
 
 if [[ $mode == simulate ]]; then
@@ -167,10 +169,9 @@ test_suite() {
   fi
   # If this script runs as a background job, SIGINT is ignored, and the programs that tests interrupt would inherit that.
   env --default-signal=INT \
-    dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter&FullyQualifiedName~LockService.$1." \
-    --results-directory "$results" --logger "trx;LogFileName=$report.trx" --logger 'console;verbosity=minimal' \
-    --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini \
-    -- "xUnit.MaxParallelThreads=$threads" < /dev/null > "$results/$report.log" 2>&1
+    "artifacts/bin/$project/$configuration/$project" --filter "$filter&FullyQualifiedName~LockService.$1." --max-threads "$threads" \
+    --results-directory "$results" --report-trx --report-trx-filename "$report.trx" --progress off \
+    --hangdump --hangdump-timeout "$hang_timeout" --hangdump-type Mini < /dev/null > "$results/$report.log" 2>&1
   status=$?
   # summary.sh counts an empty result file as a crash.
   touch "$results/$report.trx"

@@ -1,6 +1,6 @@
 using LockService.EmbeddedStore.Tests.Durability;
 using LockService.EmbeddedStore.Tests.Storage;
-using Xunit.Runner.InProc.SystemConsole;
+using Xunit.MicrosoftTestingPlatform;
 
 namespace LockService.EmbeddedStore.Tests;
 
@@ -24,7 +24,7 @@ internal static class TestProcess
                 FullDiskMapScenario.Run(disk);
                 break;
             default:
-                return await ConsoleRunner.Run(arguments);
+                return await TestPlatformTestFramework.RunAsync(arguments, SelfRegisteredExtensions.AddSelfRegisteredExtensions);
         }
 
         return 0;

@@ -7,7 +7,7 @@ using LockService.Recipes.Testing;
 using LockService.Store;
 using LockService.Testing;
 using Xunit;
-using Xunit.Runner.InProc.SystemConsole;
+using Xunit.MicrosoftTestingPlatform;
 using static LockService.Recipes.Tests.Leases.LockRequests;
 
 namespace LockService.Recipes.Tests;
@@ -48,7 +48,7 @@ public sealed class UnobservedFailureTests
     {
         if (arguments is not [Argument])
         {
-            return await ConsoleRunner.Run(arguments);
+            return await TestPlatformTestFramework.RunAsync(arguments, SelfRegisteredExtensions.AddSelfRegisteredExtensions);
         }
 
         TaskScheduler.UnobservedTaskException += (task, e) => Console.Error.WriteLine($"{task}: {e.Exception}");
