@@ -12,8 +12,8 @@ fi
 [[ ! -d artifacts/zookeeper ]] || export LOCKSERVICE_ZOOKEEPER_JARS=${LOCKSERVICE_ZOOKEEPER_JARS:-$PWD/artifacts/zookeeper}
 recorded=$(mktemp -d)
 trap 'rm -rf "$recorded"' EXIT
-LOCKSERVICE_RECORD_BASELINE=$recorded dotnet test tests/LockService.Api.Tests --filter 'FullyQualifiedName~BaselineTests.New_baseline'
+LOCKSERVICE_RECORD_BASELINE=$recorded dotnet test --project tests/LockService.Api.Tests --filter 'FullyQualifiedName~BaselineTests.New_baseline'
 gzip -9 --no-name < openapi.yaml > "$recorded/openapi.yaml.gz"
 mkdir -p "tests/integration/baselines/$version"
 cp "$recorded"/{embedded.zip,zookeeper.zip,openapi.yaml.gz} "tests/integration/baselines/$version"
-dotnet test tests/LockService.Api.Tests --no-build --filter 'FullyQualifiedName~BaselineTests&FullyQualifiedName~is_served'
+dotnet test --project tests/LockService.Api.Tests --no-build --filter 'FullyQualifiedName~BaselineTests&FullyQualifiedName~is_served'
