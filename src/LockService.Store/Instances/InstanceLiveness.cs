@@ -41,12 +41,12 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
     }
 
     /// <summary>Forgets this instance's znode, which was or will be deleted, so that the next call creates a new one.</summary>
-    /// <returns>The znode's path; null if it has not been created.</returns>
-    internal string? ForgetOwnId()
+    /// <returns>The znode's path; null if it has not been created, or has replaced the znode named <paramref name="onlyId"/>.</returns>
+    internal string? ForgetOwnId(string? onlyId = null)
     {
         lock (_gate)
         {
-            if (_own is not { Created.IsCompletedSuccessfully: true } own)
+            if (_own is not { Created.IsCompletedSuccessfully: true } own || (onlyId is not null && onlyId != own.Id))
             {
                 return null;
             }

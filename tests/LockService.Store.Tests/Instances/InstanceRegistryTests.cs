@@ -169,6 +169,26 @@ public sealed class InstanceRegistryTests
             Assert.Equal(sequences, await ExistingAsync(site, sequences));
         });
 
+    [Fact]
+    public Task Deletion_of_an_earlier_session_znode_does_not_leak_its_replacement() =>
+        Scenario.RunAsync(async site =>
+        {
+            (Member impaired, Member healthy) = await StartAsync(site);
+            InstanceLiveness liveness = impaired.Instance.Get<InstanceLiveness>();
+            string first = await liveness.GetOwnIdAsync(Deadline.After(s_second, site.Clock));
+
+            // The instance turns unready and replaces the znode while its DeletionWatcher is still reading what was deleted.
+            impaired.Network.Latency = 1.5 * s_second;
+            await site.Observer.DeleteAsync($"/lockservice/sessions/{first}");
+            await ImpairAsync(site, impaired, Unready, 9 * s_second);
+            string second = await liveness.GetOwnIdAsync(Deadline.After(5 * s_second, site.Clock));
+            Assert.NotEqual(first, second);
+            impaired.Network.Latency = healthy.Network.Latency;
+            await site.PassAsync(20 * s_second);
+
+            Assert.Equal(2, (await FindAsync(site, "sessions/*")).Length);
+        });
+
     private static async Task<(Member Elected, Member Other)> StartAsync(VirtualSite site)
     {
         Member[] members = [Start(), Start()];

@@ -78,7 +78,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
 
             if (watched[0].Value is null)
             {
-                _liveness.ForgetOwnId();
+                _liveness.ForgetOwnId(session);
                 _waiters.Resynchronize(static _ => true);
                 return;
             }
