@@ -1,10 +1,12 @@
 using LockService.Api.Access;
+using LockService.Api.Audit;
+using LockService.Api.Browsers;
 using LockService.Api.Commands;
 using LockService.Api.Counters;
 using LockService.Api.Elections;
-using LockService.Api.Guards;
 using LockService.Api.Hosting;
 using LockService.Api.Leases;
+using LockService.Api.Limits;
 using LockService.Api.Locks;
 using LockService.Api.OpenApi;
 using LockService.Api.Preview;
@@ -60,7 +62,7 @@ internal sealed partial class Program
         app.Use(ApiPaths.KeepEncodedSlashesAsync);
         app.UsePathBase(app.Services.GetOptions<ServerOptions>().Prefix);
         app.UseRouting();
-        app.UseMiddleware<Audit>();
+        app.UseMiddleware<AuditMiddleware>();
         app.UseMiddleware<RequestConventions>();
         app.UseMiddleware<BrowserGuard>();
         app.UseIdentities();

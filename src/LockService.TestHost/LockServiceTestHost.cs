@@ -23,7 +23,7 @@ public class LockServiceTestHost : IDisposable, IAsyncDisposable
         "--LockService:Store=memory",
         "--LockService:DrainDelayMs=0",
         "--Logging:LogLevel:Default=Warning",
-        $"--Logging:LogLevel:{Api.Guards.Audit.Category}=None",
+        $"--Logging:LogLevel:{Api.Audit.AuditMiddleware.Category}=None",
     ];
 
     private readonly WebApplication _app;

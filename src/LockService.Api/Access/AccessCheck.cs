@@ -1,4 +1,6 @@
+using LockService.Api.Principals;
 using LockService.Api.Problems;
+using LockService.Api.Settings;
 using LockService.Recipes.Leases;
 
 namespace LockService.Api.Access;

@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using LockService.Api.Settings;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.Authorization;

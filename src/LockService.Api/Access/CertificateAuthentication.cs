@@ -3,6 +3,7 @@ using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Encodings.Web;
+using LockService.Api.Principals;
 using LockService.Contracts.Validation;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.Options;

@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using LockService.Api.Principals;
 using LockService.ZooKeeper;
 
 namespace LockService.Api.Access;

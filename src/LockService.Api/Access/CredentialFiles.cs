@@ -1,3 +1,5 @@
+using LockService.Api.Principals;
+using LockService.Api.Settings;
 using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;

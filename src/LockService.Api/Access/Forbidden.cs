@@ -1,3 +1,4 @@
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Contracts;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using LockService.Api.Principals;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace LockService.Api.Access;

@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.Options;
@@ -17,7 +18,7 @@ internal sealed class KeyAuthentication(
 ) : AuthenticationHandler<AuthenticationSchemeOptions>(options, log, encoder)
 {
     /// <summary>The name of this handler and of the scheme in the Authorization header.</summary>
-    internal const string SchemeName = "Bearer";
+    internal const string SchemeName = Credential.SchemeName;
 
     private static readonly Task<AuthenticateResult> s_nothing = Task.FromResult(AuthenticateResult.NoResult());
 

@@ -1,3 +1,5 @@
+using LockService.Api.Principals;
+
 namespace LockService.Api.Access;
 
 /// <summary>

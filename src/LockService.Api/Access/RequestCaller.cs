@@ -1,4 +1,5 @@
 using System.Security.Principal;
+using LockService.Api.Principals;
 using Microsoft.AspNetCore.Http.Features.Authentication;
 
 namespace LockService.Api.Access;

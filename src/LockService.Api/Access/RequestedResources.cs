@@ -1,3 +1,5 @@
+using LockService.Api.Principals;
+
 namespace LockService.Api.Access;
 
 /// <summary>The resources that a request refers to outside its path, by name or by lease id. Input to the permission check and the audit log.</summary>

@@ -1,3 +1,6 @@
+using LockService.Api.Principals;
+using LockService.Api.Settings;
+
 namespace LockService.Api.Access;
 
 /// <summary>
@@ -16,26 +19,10 @@ internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area)
         Verb
         ?? method switch
         {
-            "GET" or "HEAD" => Access.Verb.Read,
-            "POST" => Access.Verb.Use,
-            _ => Access.Verb.Admin,
+            "GET" or "HEAD" => Principals.Verb.Read,
+            "POST" => Principals.Verb.Use,
+            _ => Principals.Verb.Admin,
         };
-}
-
-/// <summary>A group of endpoints that operators can expose without authentication; see <see cref="AccessOptions.Public"/>.</summary>
-internal enum PublicArea
-{
-    /// <summary>The liveness and readiness probes. They are always public, because orchestrators and load balancers have no credential.</summary>
-    Probes,
-
-    /// <summary>The OpenAPI document and Swagger UI.</summary>
-    Document,
-
-    /// <summary>The Prometheus metrics.</summary>
-    Metrics,
-
-    /// <summary>The console's static files. Its data still comes from the authenticated API.</summary>
-    Console,
 }
 
 /// <summary>The kinds of resources, collected while the route groups are mapped.</summary>

@@ -1,3 +1,5 @@
+using LockService.Api.Principals;
+using LockService.Api.Settings;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using LockService.Api.Hosting;
+using LockService.Api.Settings;
 
 namespace LockService.Api.Commands;
 

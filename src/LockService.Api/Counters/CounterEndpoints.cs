@@ -1,6 +1,7 @@
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.OpenApi;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Responses;

@@ -2,8 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Api.Access;
-using LockService.Api.Guards;
+using LockService.Api.Audit;
+using LockService.Api.Connections;
+using LockService.Api.Limits;
 using LockService.Api.Requests;
 using LockService.Api.Settings;
 using LockService.Contracts;
@@ -58,7 +59,7 @@ internal static class ServiceDefaults
         ["Logging:LogLevel:Default"] = "Information",
         ["Logging:LogLevel:Microsoft.AspNetCore"] = "Warning",
         // Lowering the default level to reduce noise must not turn off the audit log.
-        [$"Logging:LogLevel:{Audit.Category}"] = "Information",
+        [$"Logging:LogLevel:{AuditMiddleware.Category}"] = "Information",
         // ServiceRunner logs the start-up messages.
         ["Logging:LogLevel:Microsoft.Hosting.Lifetime"] = "Warning",
         // The audit log already has one line for each failed authentication.

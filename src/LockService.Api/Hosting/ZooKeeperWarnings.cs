@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using LockService.Api.Settings;
 using LockService.ZooKeeper;
 
 namespace LockService.Api.Hosting;

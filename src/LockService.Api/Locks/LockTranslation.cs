@@ -1,5 +1,5 @@
 using LockService.Api.Http;
-using LockService.Api.Requests;
+using LockService.Api.Responses;
 using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
 using LockService.Store.Requests;

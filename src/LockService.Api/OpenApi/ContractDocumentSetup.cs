@@ -6,6 +6,7 @@ using System.Xml;
 using System.Xml.XPath;
 using LockService.Api.Access;
 using LockService.Api.Requests;
+using LockService.Api.Settings;
 using LockService.Contracts;
 using Microsoft.Extensions.Options;
 using Microsoft.OpenApi;

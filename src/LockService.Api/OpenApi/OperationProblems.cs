@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
+using LockService.Api.Settings;
 using LockService.Contracts;
 using Microsoft.OpenApi;
 using Swashbuckle.AspNetCore.SwaggerGen;

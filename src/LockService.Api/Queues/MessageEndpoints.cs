@@ -1,5 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Http;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Responses;

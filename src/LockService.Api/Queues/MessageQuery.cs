@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using LockService.Api.Limits;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Queues;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using LockService.Api.Access;
+using LockService.Api.Limits;
 using LockService.Api.Problems;
 
 namespace LockService.Api.Requests;

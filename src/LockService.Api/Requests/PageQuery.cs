@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Reflection;
 using LockService.Api.Access;
+using LockService.Api.Limits;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Contracts;
 using LockService.Contracts.Validation;

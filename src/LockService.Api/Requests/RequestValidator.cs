@@ -5,6 +5,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using LockService.Api.Access;
+using LockService.Api.Principals;
 using LockService.Contracts;
 using LockService.Contracts.Validation;
 

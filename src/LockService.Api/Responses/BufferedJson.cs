@@ -1,5 +1,6 @@
 using System.Text.Json;
-using LockService.Api.Guards;
+using LockService.Api.Audit;
+using LockService.Api.Limits;
 using LockService.Contracts;
 
 namespace LockService.Api.Responses;

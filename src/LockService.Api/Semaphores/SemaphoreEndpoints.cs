@@ -1,5 +1,7 @@
 using LockService.Api.Access;
+using LockService.Api.Connections;
 using LockService.Api.Http;
+using LockService.Api.Limits;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;

@@ -2,6 +2,7 @@ using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Problems;
 using LockService.Api.Responses;
+using LockService.Api.Settings;
 using LockService.Contracts.Service;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;

@@ -3,6 +3,7 @@ using LockService.Api.Http;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Responses;
+using LockService.Api.Settings;
 using LockService.Contracts.Service;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.HttpResults;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using LockService.Api.Access;
-using LockService.Api.Hosting;
+using LockService.Api.Connections;
+using LockService.Api.Settings;
 using OpenTelemetry.Exporter;
 
 namespace LockService.Api.Telemetry;

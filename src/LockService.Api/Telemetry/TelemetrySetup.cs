@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using LockService.Api.Access;
+using LockService.Api.Connections;
 using LockService.Api.Hosting;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
-using LockService.Api.Requests;
+using LockService.Api.Settings;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Instrumentation.AspNetCore;

@@ -1,4 +1,5 @@
 using LockService.Api.Access;
+using LockService.Api.Settings;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.Extensions.DependencyInjection;

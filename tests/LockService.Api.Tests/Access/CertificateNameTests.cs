@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using LockService.Api.Access;
+using LockService.Api.Principals;
 using LockService.Testing;
 using Xunit;
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LockService.Api.Access;
+using LockService.Api.Principals;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;

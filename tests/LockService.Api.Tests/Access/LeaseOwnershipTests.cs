@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using LockService.Api.Access;
+using LockService.Api.Principals;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

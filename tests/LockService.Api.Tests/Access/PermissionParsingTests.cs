@@ -1,5 +1,5 @@
 using System.Text.Json;
-using LockService.Api.Access;
+using LockService.Api.Principals;
 using Xunit;
 
 namespace LockService.Api.Tests.Access;

@@ -1,4 +1,4 @@
-using LockService.Api.Access;
+using LockService.Api.Principals;
 using Xunit;
 
 namespace LockService.Api.Tests.Access;

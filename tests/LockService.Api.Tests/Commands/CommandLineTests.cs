@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using LockService.Api.Commands;
-using LockService.Api.Hosting;
 using LockService.Api.OpenApi;
+using LockService.Api.Settings;
 using LockService.Api.Tests.Hosting;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text;
-using LockService.Api.Guards;
+using LockService.Api.Audit;
 using LockService.Testing;
 using Xunit;
 

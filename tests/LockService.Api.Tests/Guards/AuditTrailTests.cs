@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using LockService.Api.Guards;
+using LockService.Api.Audit;
 using LockService.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Claims;
 using System.Text;
-using LockService.Api.Guards;
+using LockService.Api.Limits;
 using LockService.Api.Problems;
 using LockService.Api.Tests.Hosting;
 using LockService.Testing;

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
-using LockService.Api.Guards;
+using LockService.Api.Connections;
 using LockService.Testing;
 using Microsoft.AspNetCore.Connections;
 using Xunit;

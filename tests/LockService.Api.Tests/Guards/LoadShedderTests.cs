@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
-using LockService.Api.Guards;
-using LockService.Api.Requests;
+using LockService.Api.Limits;
+using LockService.Api.Limits.Limiters;
 using LockService.Recipes;
 using LockService.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using LockService.Api.Hosting;
+using LockService.Api.Settings;
 using LockService.Recipes.Preview.Bridges;
 using Xunit;
 using static LockService.Api.Tests.Hosting.TestSettings;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using LockService.Api.Hosting;
+using LockService.Api.Commands;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Time.Testing;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using LockService.Api.Hosting;
 using LockService.Api.Settings;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

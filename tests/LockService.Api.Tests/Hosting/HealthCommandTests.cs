@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using LockService.Api.Commands;
 using LockService.Api.Hosting;
 using LockService.Testing;
 using Xunit;

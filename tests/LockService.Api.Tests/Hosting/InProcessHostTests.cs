@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using LockService.Api.Access;
-using LockService.Api.Hosting;
+using LockService.Api.Principals;
+using LockService.Api.Settings;
 using LockService.Testing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;

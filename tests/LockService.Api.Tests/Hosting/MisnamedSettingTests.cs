@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using LockService.Api.Hosting;
+using LockService.Api.Settings;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LockService.Api.Hosting;
+using LockService.Api.Connections;
+using LockService.Api.Settings;
 using LockService.Api.Tests.Access;
 using LockService.Testing;
 using Microsoft.AspNetCore.Builder;

@@ -1,8 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using LockService.Api.Access;
-using LockService.Api.Hosting;
 using LockService.Api.Settings;
 using LockService.Testing;
 using Xunit;

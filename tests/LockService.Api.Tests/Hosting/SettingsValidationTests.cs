@@ -1,5 +1,4 @@
-using LockService.Api.Access;
-using LockService.Api.Hosting;
+using LockService.Api.Settings;
 using LockService.Testing;
 using Xunit;
 using static LockService.Api.Tests.Hosting.TestSettings;

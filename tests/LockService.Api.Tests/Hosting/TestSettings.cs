@@ -1,4 +1,5 @@
 using LockService.Api.Hosting;
+using LockService.Api.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LockService.Api.Hosting;
+using LockService.Api.Connections;
 using LockService.Store.Requests;
 using LockService.Testing;
 using Microsoft.AspNetCore.Builder;

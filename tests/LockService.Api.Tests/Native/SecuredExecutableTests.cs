@@ -40,7 +40,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
             $"--LockService:TokenKeyFile={Write("issuer.json", _issuer.KeySet)}",
             $"--LockService:TokenIssuer={TokenIssuer.Name}",
             $"--LockService:TokenAudience={TokenIssuer.Audience}",
-            $"--LockService:SettingsFile={Write("settings.json", """{"Logging:LogLevel:LockService.Api.Guards":"Debug"}""")}",
+            $"--LockService:SettingsFile={Write("settings.json", """{"Logging:LogLevel:LockService.Api.Connections":"Debug"}""")}",
             $"--LockService:AuditFile={PathOf("audit")}",
             "--LockService:AuditAllRequests=true",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
@@ -93,7 +93,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
         await client.GetStream().WriteAsync(new byte[] { 22, 3, 3, 0, 4, 1, 0, 0, 0 });
 
         await Eventually.TrueAsync("the exception is logged", () => _service.Log.Contains("Exception", StringComparison.Ordinal));
-        Assert.Matches(@"sent a malformed TLS handshake.* at LockService\.Api\.Guards\.MalformedHandshakes\.<?ServeAsync", _service.Log);
+        Assert.Matches(@"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakes\.<?ServeAsync", _service.Log);
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using LockService.Api.Requests;
+using LockService.Api.Limits.Limiters;
 using LockService.Testing;
 using Xunit;
 

@@ -1,3 +1,4 @@
+using LockService.Api.Limits;
 using LockService.Api.Requests;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Http;
+using LockService.Api.Limits;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;

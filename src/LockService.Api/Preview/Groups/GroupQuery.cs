@@ -1,4 +1,5 @@
 using System.Reflection;
+using LockService.Api.Limits;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Preview.Groups;

@@ -1,7 +1,10 @@
 using LockService.Api.Access;
+using LockService.Api.Connections;
 using LockService.Api.Http;
+using LockService.Api.Limits;
 using LockService.Api.Locks;
 using LockService.Api.OpenApi;
+using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Responses;

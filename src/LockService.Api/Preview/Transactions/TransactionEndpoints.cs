@@ -1,4 +1,5 @@
 using LockService.Api.Access;
+using LockService.Api.Connections;
 using LockService.Api.Counters;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;

@@ -40,7 +40,10 @@ public sealed partial class ImportTests
         }
     }
 
-    /// <summary>In these projects, the previews are only a folder. <c>Hosting</c> starts the instance, so it has to name them.</summary>
+    /// <summary>
+    /// In these projects, the previews are only a folder. <c>Hosting</c> starts the instance, so it has to name them, and <c>Settings</c>
+    /// parses the setting of the bridges.
+    /// </summary>
     [Theory]
     [InlineData("LockService.Api.")]
     [InlineData("LockService.Contracts.")]
@@ -48,7 +51,9 @@ public sealed partial class ImportTests
         Assert.Empty(
             from imports in s_imports
             where imports.Key.StartsWith(project, StringComparison.Ordinal) && imports.Key != "LockService.Api.Hosting"
-            where !IsPreview(imports.Key) && imports.Any(IsPreview)
+            from import in imports
+            where !IsPreview(imports.Key) && IsPreview(import)
+            where (imports.Key, import) != ("LockService.Api.Settings", "LockService.Recipes.Preview.Bridges")
             select imports.Key
         );
 

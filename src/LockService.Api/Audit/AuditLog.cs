@@ -1,0 +1,91 @@
+using LockService.Api.Access;
+using LockService.Api.Connections;
+using LockService.Api.Settings;
+using LockService.Recipes.Auditing;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Api.Audit;
+
+/// <summary>
+/// Sends the entries of the audit log to their output: as JSON through the <see cref="AuditTrail"/>, or as text through the logging
+/// framework. Requests come from the <see cref="AuditMiddleware"/>, and ended leases and dead letters from the recipes. Thread-safe.
+/// </summary>
+internal sealed partial class AuditLog : IDisposable
+{
+    private readonly AuditTrail _trail;
+    private readonly AuditEvents _events;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _log;
+    private readonly bool _hasFile;
+    private readonly bool _isJson;
+
+    public AuditLog(
+        AuditTrail trail,
+        AuditEvents events,
+        IOptions<ServerOptions> server,
+        IOptions<GuardOptions> guards,
+        ILoggerFactory logs,
+        TimeProvider clock
+    )
+    {
+        _trail = trail;
+        _events = events;
+        _clock = clock;
+        _log = logs.CreateLogger(AuditMiddleware.Category);
+        _hasFile = guards.Value.AuditFile is not null;
+        _isJson = _hasFile || server.Value.HasJsonLogs;
+        events.LeaseEnded += OnLeaseEnded;
+        events.MessageDied += OnMessageDied;
+    }
+
+    internal bool IsEnabled => _hasFile || _log.IsEnabled(LogLevel.Information);
+
+    internal void Write(AuditCategory category, in AuditEntry entry)
+    {
+        if (_isJson)
+        {
+            _trail.Add(category, AuditLine.Of(entry, _clock.GetUtcNow()));
+        }
+        else if (entry.Request is { } context)
+        {
+            string reason = AuditLine.ReasonOf(context, entry.Problem) is { } why ? $": {why}" : "";
+            string caller = context.Principal ?? CallerAddress.Of(context);
+            Log.Request(_log, entry.Message, reason, context.TraceIdentifier, caller);
+        }
+        else
+        {
+            Log.Event(_log, entry.Message);
+        }
+    }
+
+    public void Dispose()
+    {
+        _events.LeaseEnded -= OnLeaseEnded;
+        _events.MessageDied -= OnMessageDied;
+    }
+
+    private void OnLeaseEnded(EndedLease lease)
+    {
+        if (IsEnabled && (lease.Ending != LeaseEnding.Expired || _trail.TryCountExpiry()))
+        {
+            Write(AuditCategory.Change, AuditEntries.Ended(lease, _clock.GetUtcNow()));
+        }
+    }
+
+    private void OnMessageDied(DeadLetter letter)
+    {
+        if (IsEnabled && (letter.WasNacked || _trail.TryCountExpiry()))
+        {
+            Write(AuditCategory.Change, AuditEntries.Dead(letter));
+        }
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Information, "{Sentence}{Reason} (request {RequestId} from {Caller})")]
+        internal static partial void Request(ILogger log, string sentence, string reason, string requestId, string caller);
+
+        [LoggerMessage(2, LogLevel.Information, "{Sentence}")]
+        internal static partial void Event(ILogger log, string sentence);
+    }
+}

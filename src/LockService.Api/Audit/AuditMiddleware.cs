@@ -1,0 +1,127 @@
+using LockService.Api.Access;
+using LockService.Api.Connections;
+using LockService.Api.Principals;
+using LockService.Api.Problems;
+using LockService.Api.Requests;
+using LockService.Api.Settings;
+using LockService.Store.Requests;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Api.Audit;
+
+/// <summary>
+/// Middleware that decides which requests go into the <see cref="AuditLog"/>: the history of leases, administrative changes, and requests
+/// rejected by authentication, authorization or a quota. Routine traffic is opt-in. Lease ids, API keys and bodies are never logged.
+/// </summary>
+internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, AuditTrail trail)
+{
+    /// <summary>The log category, with which operators filter or disable the audit log.</summary>
+    internal const string Category = "LockService.Audit";
+
+    private readonly GuardOptions _options = guards.Value;
+
+    public Task InvokeAsync(HttpContext context) => log.IsEnabled ? ServeAsync(context) : next(context);
+
+    private async Task ServeAsync(HttpContext context)
+    {
+        await next(context);
+        RouteAccess? access = context.GetEndpoint()?.Metadata.GetMetadata<RouteAccess>();
+        ProblemKind? problem = context.Response.StatusCode < 400 ? null : context.Features.Get<ProblemKind>();
+        AuditedReply? reply = context.Features.Get<AuditedReply>();
+        if (CategoryOf(context, access, problem) is { } category && (category != AuditCategory.Rejection || TryCountRejection(context)))
+        {
+            // A rejected request changed nothing, so one line is enough even if it named many resources.
+            foreach (
+                AuditedNames names in AuditedNames.Of(context, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
+            )
+            {
+                if (category != AuditCategory.Change || _options.AuditAllRequests || !IsRoutine(context, access!, names.Kind))
+                {
+                    log.Write(category, EntryOf(context, problem, reply, names));
+                }
+            }
+        }
+
+        if (
+            (problem == ProblemKind.LeaseLost || reply is AuditedReply.Lost)
+            && HolderActionOf(context) is { } action
+            && TryCountRejection(context)
+        )
+        {
+            foreach (AuditedNames names in AuditedNames.Of(context, access?.Kind, (reply as AuditedReply.Lost)?.LeaseIds))
+            {
+                log.Write(AuditCategory.Rejection, AuditEntries.Late(context, problem, names, action));
+            }
+        }
+    }
+
+    private static AuditEntry EntryOf(HttpContext context, ProblemKind? problem, AuditedReply? reply, AuditedNames names) =>
+        reply is AuditedReply.Lease lease && OperationOf(context) is "acquire" or "campaign"
+            ? AuditEntries.Granted(context, names, lease, isReplay: context.Features.Get<KeyedRequest>() is { Replayed: true })
+            : AuditEntries.Request(context, problem, names);
+
+    /// <summary>The last segment of the route, such as <c>renew</c>.</summary>
+    private static ReadOnlySpan<char> OperationOf(HttpContext context)
+    {
+        string route = AuditLine.RouteOf(context);
+        return route.AsSpan(route.LastIndexOf('/') + 1);
+    }
+
+    /// <summary>What a holder asks for with this request; null if it is not a request for the holder's own lease.</summary>
+    private static string? HolderActionOf(HttpContext context) =>
+        OperationOf(context) switch
+        {
+            "renew" or "extend" => "renewal",
+            "release" or "resign" or "leave" => "release",
+            "ack" => "acknowledgement",
+            "nack" => "nack",
+            "proclaim" => "proclamation",
+            _ => null,
+        };
+
+    /// <summary>
+    /// Whether a change to resources of this kind is neither administrative nor part of a lease's history. A release is routine, because
+    /// the end of its lease has an entry of its own. Group members have no such entry.
+    /// </summary>
+    private static bool IsRoutine(HttpContext context, RouteAccess access, string? kind) =>
+        OperationOf(context) switch
+        {
+            "acquire" or "campaign" or "join" or "leave" or "redrive" => false,
+            "release" => kind != "groups",
+            _ => access.VerbOf(context.Request.Method) != Verb.Admin
+                && kind != "config"
+                && !(kind == "counters" && HttpMethods.IsPut(context.Request.Method)),
+        };
+
+    private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));
+
+    /// <summary>Classifies a finished request, or returns null if it is not audited.</summary>
+    private AuditCategory? CategoryOf(HttpContext context, RouteAccess? access, ProblemKind? problem)
+    {
+        int status = context.Response.StatusCode;
+        if (
+            status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden
+            || problem == ProblemKind.QuotaExceeded
+            || problem == ProblemKind.AuthenticationUnavailable
+        )
+        {
+            return AuditCategory.Rejection;
+        }
+
+        string method = context.Request.Method;
+        if (access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
+        {
+            return _options.AuditAllRequests && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
+        }
+
+        // After a disconnect, a 500 or a 504, the change may have been applied. All other errors changed nothing.
+        // A disconnect is also the ordinary end of a wait, which a retrying waiter repeats every few seconds.
+        return status switch
+        {
+            < 400 or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout => AuditCategory.Change,
+            StatusCodes.Status499ClientClosedRequest when context.GetEndpoint()!.Metadata.GetMetadata<MayWait>() is null =>
+                AuditCategory.Change,
+            _ => null,
+        };
+    }
+}

@@ -1,0 +1,78 @@
+using LockService.Api.Access;
+using LockService.Api.Problems;
+using LockService.Recipes.Leases;
+
+namespace LockService.Api.Audit;
+
+/// <summary>The resources listed in one audit line.</summary>
+/// <param name="Kind">The kind of resource, as in permissions; null if the request names none.</param>
+/// <param name="Names">The names; empty if there are none.</param>
+internal readonly record struct AuditedNames(string? Kind, IReadOnlyList<string> Names)
+{
+    /// <summary>The maximum size of the names in one line, in bytes. They appear twice, and container log collectors split lines at 16 KiB.</summary>
+    private const int MaxLength = 6_000;
+
+    /// <summary>The name in the path may not have been validated, so it is truncated to this length.</summary>
+    private const int MaxInPath = 200;
+
+    /// <summary>Returns the resource name in the path, if there is one.</summary>
+    internal static IReadOnlyList<string> InPath(RouteValueDictionary path) =>
+        path[LoggedPath.Name] is string name ? [name[..Math.Min(name.Length, MaxInPath)]] : [];
+
+    /// <summary>
+    /// Returns the resources that a request refers to by name or by lease id, or else the resource in its path. There is one entry per
+    /// kind, split further if its names do not fit in one line.
+    /// </summary>
+    /// <param name="context">The request.</param>
+    /// <param name="kind">The kind for names that do not specify their own.</param>
+    /// <param name="leaseIds">Selects some of the request's leases; null for all.</param>
+    internal static IEnumerable<AuditedNames> Of(HttpContext context, string? kind, IEnumerable<string>? leaseIds = null)
+    {
+        var inPath = new AuditedNames(kind, InPath(context.Request.RouteValues));
+        if (context.Features.Get<RequestedResources>() is not { } resources)
+        {
+            return [inPath];
+        }
+
+        IEnumerable<(string? Kind, string Name)> named = resources.Names.Select(resource => (resource.Kind ?? kind, resource.Name));
+        IEnumerable<(string? Kind, string Name)> leased = (leaseIds ?? resources.Leases.Select(lease => lease.Id))
+            .Select(LeasedResource.Of)
+            .OfType<LeasedResource>()
+            .Select(resource => ((string?)resource.Kind, resource.Name));
+        return named
+            .Concat(leased)
+            .Distinct()
+            .GroupBy(resource => resource.Kind, resource => resource.Name)
+            .SelectMany(Split)
+            .DefaultIfEmpty(inPath);
+    }
+
+    /// <summary>Such as <c>the lock 'report'</c> or <c>the counters 'a', 'b'</c>.</summary>
+    public override string ToString() =>
+        Names switch
+        {
+            [] => "an unknown resource",
+            [string name] => $"the {Kind?.TrimEnd('s') ?? "resource"} '{name}'",
+            _ => $"the {Kind ?? "resources"} '{string.Join("', '", Names)}'",
+        };
+
+    private static IEnumerable<AuditedNames> Split(IGrouping<string?, string> names)
+    {
+        var part = new List<string>();
+        int bytes = 0;
+        foreach (string name in names)
+        {
+            int length = AuditLine.Encode(name).Length + "\"\",".Length;
+            if (bytes + length > MaxLength)
+            {
+                yield return new AuditedNames(names.Key, part);
+                (part, bytes) = ([], 0);
+            }
+
+            part.Add(name);
+            bytes += length;
+        }
+
+        yield return new AuditedNames(names.Key, part);
+    }
+}

@@ -1,0 +1,172 @@
+using System.Globalization;
+using LockService.Api.Connections;
+using LockService.Api.Hosting;
+using LockService.Api.Settings;
+using LockService.EmbeddedStore;
+
+namespace LockService.Api.Commands;
+
+/// <summary>
+/// The <c>check</c> command, which reports errors and risks in the configuration and environment. It changes nothing and can run alongside
+/// an instance.
+/// </summary>
+internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
+{
+    private const string Limits = "/proc/self/limits";
+
+    /// <summary>The file descriptors reserved for the program's own files, the store and health probes.</summary>
+    private const int OwnFiles = 1024;
+
+    /// <summary>How long before its expiry a certificate is reported.</summary>
+    internal static readonly TimeSpan RenewalTime = TimeSpan.FromDays(14);
+
+    /// <exception cref="StartupException">The check found an error that prevents the service from starting or serving requests.</exception>
+    internal static async Task CheckAsync(string[] settings)
+    {
+        var report = new CheckReport(Console.Out, TimeProvider.System);
+        await new CheckCommand(report, TimeProvider.System).RunAsync(settings);
+        if (report.Errors > 0)
+        {
+            throw new StartupException(["The service cannot run until the errors above are fixed."]);
+        }
+    }
+
+    private async Task RunAsync(string[] settings)
+    {
+        WebApplicationBuilder builder = ServiceDefaults.CreateBuilder(settings);
+        builder.Services.AddSettings(settings);
+        builder.Logging.ClearProviders();
+        await using WebApplication app = builder.Build();
+        app.Services.ValidateSettings();
+        SettingsFile.AddTo(app);
+        report.Ok("All settings are valid.");
+        PreviewFeatures disabled = app.Services.GetOptions<FeatureOptions>().Disabled;
+        if (disabled != PreviewFeatures.None)
+        {
+            report.Ok($"These preview features are disabled: {FeatureOptions.Format(disabled)}.");
+        }
+
+        CheckAddresses(builder.Configuration, app.Services.GetOptions<AccessOptions>());
+        HttpsSetup.FilesIn(builder.Configuration).ToList().ForEach(CheckCertificate);
+        await IdentityProviderCheck.RunAsync(app.Services.GetOptions<AccessOptions>(), report);
+        CheckOpenFiles(app.Services.GetOptions<ServerOptions>().MaxConnections);
+        if (app.Services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } embedded)
+        {
+            await CheckEmbeddedAsync(embedded);
+        }
+        else
+        {
+            await new EnsembleCheck(app.Services.GetCoordinationOptions(), report, clock).RunAsync();
+        }
+    }
+
+    private void CheckAddresses(ConfigurationManager configuration, AccessOptions access)
+    {
+        foreach (string address in ListenAddresses.Read(configuration))
+        {
+            bool isSecure = address.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
+            if (
+                isSecure
+                && !configuration
+                    .GetSection("Kestrel")
+                    .AsEnumerable()
+                    .Any(setting => setting.Key.Contains(":Certificate", StringComparison.OrdinalIgnoreCase))
+            )
+            {
+                report.Fail(
+                    $"{address} needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath."
+                );
+            }
+
+            if (ListenAddresses.IsOpen(address) && (access.Anonymous || !isSecure))
+            {
+                report.Warn(
+                    access.Anonymous
+                        ? $"Anyone who can reach {address} has full access. Set LockService__KeyFile and give clients API keys."
+                        : $"API keys and lease ids are sent to {address} unencrypted. Use https, unless the network encrypts traffic."
+                );
+            }
+        }
+    }
+
+    private void CheckCertificate(CertificateFiles files)
+    {
+        try
+        {
+            DateTimeOffset end = ServerCertificate
+                .Read(FileReloader.ReadBytes(files.Path), null, files.KeyPath, files.Password)
+                .Context.TargetCertificate.NotAfter;
+            report.Check(
+                end - clock.GetUtcNow() > RenewalTime,
+                $"The certificate {files.Path} is valid until {end:u}.",
+                "Clients reject an expired certificate. Renew it."
+            );
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        {
+            report.Fail($"The certificate {files.Path} cannot be used: {e.Message}");
+        }
+    }
+
+    private void CheckOpenFiles(long connections)
+    {
+        long needed = connections + ConnectionAdmission.MinPending + OwnFiles;
+        string? line = File.Exists(Limits)
+            ? File.ReadLines(Limits).FirstOrDefault(entry => entry.StartsWith("Max open files", StringComparison.Ordinal))
+            : null;
+        if (long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], CultureInfo.InvariantCulture, out long limit))
+        {
+            report.Check(
+                limit >= needed,
+                $"The process may open {limit} files, and needs up to {needed}.",
+                "Raise LimitNOFILE or ulimit -n, or lower LockService__MaxConnections."
+            );
+        }
+    }
+
+    private async Task CheckEmbeddedAsync(EmbeddedStoreOptions node)
+    {
+        long memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        report.Check(
+            memory >= 2 * node.MaxBytes,
+            $"The process's heap limit is {memory >> 20} MiB, and the embedded store may use {node.MaxBytes >> 20} MiB.",
+            "The process can run out of memory if clients fill the store. Give the process three times as much memory as "
+                + "LockService__EmbeddedMaxMegabytes."
+        );
+        if (node.Directory is not { } directory)
+        {
+            report.Warn("The state is in memory and is lost when the service stops.");
+            return;
+        }
+
+        // The service creates missing directories, so test the nearest one that exists.
+        while (!Path.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
+        {
+            directory = parent;
+        }
+
+        try
+        {
+            using FileStream probe = File.Create(
+                Path.Combine(directory, $"check-{Path.GetRandomFileName()}"),
+                4096,
+                FileOptions.DeleteOnClose
+            );
+            await report.MeasureAsync($"the disk of {node.Directory}", async () =>
+            {
+                await probe.WriteAsync(new byte[4096]);
+                probe.Flush(flushToDisk: true);
+            });
+            if (EmbeddedServer.DescribeDataLoss(directory) is { } when)
+            {
+                report.Warn(
+                    $"The data in {node.Directory} will be lost {when}. Set LockService__DataDirectory to a directory on a disk or a volume."
+                );
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            report.Fail($"LockService__DataDirectory: {CoordinationHost.CannotWrite(node.Directory, Environment.UserName)} ({e.Message})");
+        }
+    }
+}

@@ -1,0 +1,216 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace LockService.Api.Connections;
+
+/// <summary>
+/// Limits connections in such a way that idle or unauthenticated connections cannot lock out real clients.
+/// <list type="number">
+/// <item>A connection is pending until one of its requests is admitted. Health probes and requests that fail authentication do not admit
+/// it.</item>
+/// <item>A pending connection has the normal idle timeout. Clients open connections ahead of need, and would lose a request that races with
+/// an early close.</item>
+/// <item>Pending connections may use the capacity that admitted connections leave, and always a minimum. When that is full, a new
+/// connection evicts the longest-idle one from an address with at least the average number of them. A client that sends its request
+/// promptly, such as an orchestrator's probe, therefore gets through.</item>
+/// <item>When admitted connections reach the limit, requests on further connections are rejected, except for probes, renewals and
+/// releases.</item>
+/// </list>
+/// </summary>
+/// <param name="limit">The maximum number of connections in use.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="log">Receives a warning, at most once a minute, when pending connections are evicted.</param>
+internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock, ILogger<ConnectionAdmission> log)
+{
+    /// <summary>
+    /// The idle timeout. It is longer than that of common clients and gateways, so that they close first and no request races with our
+    /// close.
+    /// </summary>
+    internal static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(130);
+
+    /// <summary>
+    /// The minimum capacity for pending connections. Even at 10,000 new connections per second, each has 100 ms to send its request.
+    /// </summary>
+    internal const int MinPending = 1000;
+
+    /// <summary>The maximum capacity for pending connections. It bounds memory, because each can have buffered most of a request.</summary>
+    private const int MaxPending = 10_000;
+
+    private static readonly TimeSpan s_logInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The pending connections, longest idle first.</summary>
+    private readonly LinkedList<ClientConnection> _pending = new();
+
+    /// <summary>The number of pending connections per address.</summary>
+    private readonly Dictionary<IPAddress, int> _addresses = [];
+
+    private long _inUse;
+    private long? _loggedAt;
+
+    internal long Limit => limit;
+
+    /// <summary>Connection middleware that wraps the whole lifetime of a connection, including its TLS handshake.</summary>
+    internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var client = new ClientConnection(this, connection, SourceOf(connection.RemoteEndPoint));
+        connection.Features.Set(client);
+        connection
+            .Features.GetRequiredFeature<IConnectionHeartbeatFeature>()
+            .OnHeartbeat(static client => ((ClientConnection)client).CountSecond(), client);
+        if (Add(client) is { } surplus)
+        {
+            surplus.Abort();
+            LogEviction(surplus.Source);
+        }
+
+        try
+        {
+            if (await client.BeginAsync())
+            {
+                await next(connection);
+            }
+        }
+        finally
+        {
+            Remove(client);
+            client.Slot.Close();
+        }
+    }
+
+    /// <summary>Moves a pending connection to the connections in use.</summary>
+    /// <returns>False if too many connections are in use.</returns>
+    internal bool TryAdmit(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            if (client.PendingNode.List is null)
+            {
+                // A concurrent request has already admitted the connection, or it has just been closed.
+                return true;
+            }
+
+            if (_inUse >= limit)
+            {
+                return false;
+            }
+
+            Forget(client);
+            client.IsInUse = true;
+            _inUse++;
+            return true;
+        }
+    }
+
+    /// <summary>Moves a pending connection to the end of the eviction order.</summary>
+    internal void Refresh(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            if (client.PendingNode.List is not null)
+            {
+                _pending.Remove(client.PendingNode);
+                _pending.AddLast(client.PendingNode);
+            }
+        }
+    }
+
+    /// <summary>Stops counting a connection that was closed.</summary>
+    private void Remove(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            Forget(client);
+            _inUse -= client.IsInUse ? 1 : 0;
+            client.IsInUse = false;
+        }
+    }
+
+    /// <returns>The connection to evict, or null if there was capacity.</returns>
+    private ClientConnection? Add(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            _pending.AddLast(client.PendingNode);
+            _addresses[client.Source] = _addresses.GetValueOrDefault(client.Source) + 1;
+            if (_pending.Count <= Math.Clamp(limit - _inUse, MinPending, MaxPending))
+            {
+                return null;
+            }
+
+            // At least one address has the average number or more, so this always finds a connection.
+            int part = _pending.Count / _addresses.Count;
+            ClientConnection surplus = _pending.First(pending => _addresses[pending.Source] >= part);
+            Forget(surplus);
+            return surplus;
+        }
+    }
+
+    private void LogEviction(IPAddress source)
+    {
+        lock (_gate)
+        {
+            if (_loggedAt is { } last && clock.GetElapsedTime(last) < s_logInterval)
+            {
+                return;
+            }
+
+            _loggedAt = clock.GetTimestamp();
+        }
+
+        Log.Full(log, source);
+    }
+
+    private void Forget(ClientConnection client)
+    {
+        if (client.PendingNode.List is null)
+        {
+            return;
+        }
+
+        _pending.Remove(client.PendingNode);
+        _addresses[client.Source]--;
+        if (_addresses[client.Source] == 0)
+        {
+            _addresses.Remove(client.Source);
+        }
+    }
+
+    /// <summary>Returns the IPv4 address, or the /64 network of an IPv6 address, because one client usually controls a whole /64.</summary>
+    private static IPAddress SourceOf(EndPoint? remote)
+    {
+        if (remote is not IPEndPoint { Address: var address })
+        {
+            return IPAddress.None;
+        }
+
+        if (address.IsIPv4MappedToIPv6)
+        {
+            return address.MapToIPv4();
+        }
+
+        if (address.AddressFamily == AddressFamily.InterNetwork)
+        {
+            return address;
+        }
+
+        byte[] bytes = address.GetAddressBytes();
+        bytes.AsSpan(8).Clear();
+        return new IPAddress(bytes);
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(
+            1,
+            LogLevel.Warning,
+            "Too many connections have not sent a request, so idle ones are being closed. One of them came from {Address}. If "
+                + "this warning keeps naming that address and it is not one of your clients, block the address"
+        )]
+        internal static partial void Full(ILogger log, IPAddress address);
+    }
+}

@@ -1,0 +1,149 @@
+using System.Net.Security;
+using LockService.Api.Access;
+using LockService.Api.Settings;
+using LockService.ZooKeeper;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace LockService.Api.Connections;
+
+/// <summary>
+/// Makes Kestrel reload the certificate files named in its settings, so that each handshake uses the current certificate. Kestrel's own
+/// reload covers only per-endpoint certificates, and closes all of the endpoint's connections.
+/// </summary>
+internal static class HttpsSetup
+{
+    /// <summary>
+    /// The TLS handshake timeout. It is generous because, when an instance fails, all its clients reconnect to another one at once. Clients
+    /// that timed out would retry and only add to the backlog.
+    /// </summary>
+    private static readonly TimeSpan s_handshakeTime = TimeSpan.FromSeconds(60);
+
+    internal static void AddHttps(this WebApplicationBuilder builder)
+    {
+        builder.Services.AddSingleton(_ => new HandshakeSlots(Environment.ProcessorCount));
+        builder.Services.AddOptions<KestrelServerOptions>().Configure<IConfiguration, FileReloader, TimeProvider>(Configure);
+    }
+
+    /// <summary>Adds <see cref="LimitedHandshake"/> if clients may send certificates. It must be the last middleware before TLS.</summary>
+    internal static void LimitHandshakes(this ListenOptions endpoint)
+    {
+        IServiceProvider services = endpoint.ApplicationServices;
+        bool kestrelMayAsk = services
+            .GetRequiredService<IConfiguration>()
+            .GetSection("Kestrel")
+            .AsEnumerable()
+            .Any(setting => setting.Key.EndsWith(nameof(ClientCertificateMode), StringComparison.OrdinalIgnoreCase));
+        if (!kestrelMayAsk && services.GetOptions<AccessOptions>().ClientAuthorityFile is null)
+        {
+            return;
+        }
+
+        HandshakeSlots slots = services.GetRequiredService<HandshakeSlots>();
+        endpoint.Use(next =>
+            async connection =>
+            {
+                await using var limited = new LimitedHandshake(connection, connection.Features.Get<ClientConnection>()!.Source, slots);
+                await next(limited);
+            }
+        );
+    }
+
+    private static void Configure(KestrelServerOptions kestrel, IConfiguration configuration, FileReloader reloader, TimeProvider clock)
+    {
+        IConfigurationSection settings = configuration.GetSection("Kestrel");
+        Dictionary<string, ReloadedFile<ServerCertificate>> certificates = FilesIn(configuration)
+            .ToDictionary(
+                files => files.Setting,
+                files =>
+                    reloader.Watch<ServerCertificate>(files.Path, (bytes, previous) =>
+                        ServerCertificate.Read(bytes, previous, files.KeyPath, files.Password)
+                    )
+            );
+        CredentialFiles credentials = kestrel.ApplicationServices.GetRequiredService<CredentialFiles>();
+        bool authenticatesClients = credentials.ClientAuthorities is not null;
+        ReloadedFile<ServerCertificate>? byDefault = certificates.GetValueOrDefault(settings.GetSection("Certificates:Default").Path);
+        KestrelConfigurationLoader loader = kestrel.Configure(settings, reloadOnChange: false);
+        kestrel.ConfigureHttpsDefaults(https =>
+        {
+            https.HandshakeTimeout = s_handshakeTime;
+            https.OnAuthenticate = (connection, handshake) => Prepare(connection, handshake, byDefault, authenticatesClients);
+            if (authenticatesClients)
+            {
+                // The authentication handler reports an untrusted certificate. A failed handshake would give the client no reason.
+                https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
+                https.ClientCertificateValidation = (certificate, chain, _) =>
+                {
+                    ClientChain.Remember(certificate, chain?.ChainPolicy.ExtraStore ?? []);
+
+                    // Verify now, while the handshake's limits apply. The connection's requests reuse the result.
+                    ClientChain.Of(certificate).FindError(credentials.ClientAuthorities!, clock.GetUtcNow());
+                    return true;
+                };
+            }
+        });
+        foreach (IConfigurationSection endpoint in settings.GetSection("Endpoints").GetChildren())
+        {
+            // With SNI, leave the certificate selection to Kestrel.
+            ReloadedFile<ServerCertificate>? own = endpoint.GetSection("Sni").Exists()
+                ? null
+                : certificates.GetValueOrDefault(CertificateOf(endpoint).Path) ?? byDefault;
+            loader.Endpoint(endpoint.Key, listener =>
+                listener.HttpsOptions.OnAuthenticate = (connection, handshake) => Prepare(connection, handshake, own, authenticatesClients)
+            );
+        }
+    }
+
+    private static void Prepare(
+        ConnectionContext connection,
+        SslServerAuthenticationOptions handshake,
+        ReloadedFile<ServerCertificate>? own,
+        bool authenticatesClients
+    )
+    {
+        if (own is not null)
+        {
+            // ServerCertificateSelector cannot supply the intermediate certificates, so the certificate context is set per handshake.
+            handshake.ServerCertificateContext = own.Content.Context;
+        }
+
+        if (handshake.ClientCertificateRequired && connection is LimitedHandshake limited)
+        {
+            limited.Begin();
+        }
+
+        // The handshake builds a client's chain even if the result is ignored. Kestrel's own settings can also ask for a certificate.
+        handshake.CertificateChainPolicy = CertificateTrust.CreatePolicy(authenticatesClients ? [] : null);
+        if (authenticatesClients)
+        {
+            // A resumed session restores the client's certificate without its intermediates.
+            handshake.AllowTlsResume = false;
+        }
+    }
+
+    /// <summary>Returns the files of each endpoint's certificate and of the default certificate.</summary>
+    internal static IEnumerable<CertificateFiles> FilesIn(IConfiguration configuration) =>
+        configuration
+            .GetSection("Kestrel:Endpoints")
+            .GetChildren()
+            .Select(CertificateOf)
+            .Append(configuration.GetSection("Kestrel:Certificates:Default"))
+            .Where(section => PathIn(section, "Path") is not null)
+            .Select(section => new CertificateFiles(
+                section.Path,
+                PathIn(section, "Path")!,
+                PathIn(section, "KeyPath"),
+                section["Password"]
+            ));
+
+    private static IConfigurationSection CertificateOf(IConfigurationSection endpoint) => endpoint.GetSection("Certificate");
+
+    /// <summary>Resolves a path relative to the program's directory, as Kestrel does.</summary>
+    private static string? PathIn(IConfigurationSection certificate, string key) =>
+        certificate[key] is { Length: > 0 } path ? Path.Combine(AppContext.BaseDirectory, path) : null;
+}
+
+/// <summary>The files of one certificate, and the configuration section that names them.</summary>
+internal sealed record CertificateFiles(string Setting, string Path, string? KeyPath, string? Password);

@@ -1,0 +1,143 @@
+using LockService.Api.Audit;
+using LockService.Api.Limits;
+using LockService.Api.Problems;
+using LockService.Api.Settings;
+using Microsoft.AspNetCore.Cors.Infrastructure;
+using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Api.Hosting;
+
+/// <summary>Registers the request limits, the audit log, CORS and forwarded headers.</summary>
+internal static class GuardSetup
+{
+    private static readonly TimeSpan s_preflightAge = TimeSpan.FromHours(1);
+
+    private static readonly string[] s_exposedHeaders =
+    [
+        "ETag",
+        "Idempotency-Replayed",
+        "Location",
+        "Preference-Applied",
+        "RateLimit",
+        "RateLimit-Policy",
+        "Retry-After",
+        "WWW-Authenticate",
+        "X-Config-Version",
+        "X-Request-Id",
+    ];
+
+    internal static void AddGuards(this WebApplicationBuilder builder)
+    {
+        builder.Services.AddSingleton(services => new UnreadResponses(
+            (long)OptionsOf(services).MaxUnreadMegabytes << 20,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<ILogger<UnreadResponses>>()
+        ));
+        builder.Services.AddSingleton<LongBodies>();
+        builder.Services.AddSingleton<AcquireLargeResponseSlot>(services =>
+            services.GetRequiredService<UnreadResponses>().AcquireSlotAsync
+        );
+        builder.Services.AddSingleton(services => new AuditFile(
+            OptionsOf(services).AuditFile!,
+            (long)OptionsOf(services).AuditFileMegabytes << 20
+        ));
+        builder.Services.AddSingleton(OpenTrail);
+        builder.Services.AddSingleton<AuditLog>();
+        builder.Services.AddCors();
+        builder
+            .Services.AddOptions<CorsOptions>()
+            .Configure<IOptions<GuardOptions>>((cors, options) => cors.AddDefaultPolicy(policy => Allow(policy, options.Value)));
+        // PostConfigure overrides the framework's setup, which trusts every proxy if ASPNETCORE_FORWARDEDHEADERS_ENABLED is set.
+        builder
+            .Services.AddOptions<ForwardedHeadersOptions>()
+            .PostConfigure<IOptions<GuardOptions>>((forwarded, options) => TrustProxies(forwarded, options.Value));
+    }
+
+    /// <summary>
+    /// Adds forwarded headers and CORS. They come first, so that all later middleware sees the client's real address and scheme.
+    /// </summary>
+    internal static void UseCallers(this WebApplication app)
+    {
+        GuardOptions options = OptionsOf(app.Services);
+        if (options.Proxies.Length > 0)
+        {
+            app.UseForwardedHeaders();
+        }
+
+        if (options.Origins.Length > 0)
+        {
+            app.UseCors();
+        }
+    }
+
+    /// <summary>Puts the <see cref="LoadShedder"/> in front of each of the group's endpoints, except those that serve holders.</summary>
+    internal static RouteGroupBuilder WithLoadShedding(this RouteGroupBuilder group)
+    {
+        // An endpoint's own metadata is added after its group's conventions, but before filter factories and final conventions run.
+        IEndpointConventionBuilder conventions = group;
+        conventions.Add(endpoint =>
+            endpoint.FilterFactories.Add(
+                (context, next) =>
+                {
+                    var shedder = new Lazy<LoadShedder>(context.ApplicationServices.GetRequiredService<LoadShedder>);
+                    return IsNewWork(endpoint) ? call => shedder.Value.InvokeAsync(call, next) : next;
+                }
+            )
+        );
+        conventions.Finally(endpoint =>
+        {
+            if (IsNewWork(endpoint))
+            {
+                endpoint.Metadata.Add(new ProblemMetadata(ProblemKind.Overloaded));
+            }
+        });
+        return group;
+
+        static bool IsNewWork(EndpointBuilder endpoint) => !endpoint.Metadata.OfType<ServesHolders>().Any();
+    }
+
+    private static GuardOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<GuardOptions>>().Value;
+
+    private static AuditTrail OpenTrail(IServiceProvider services)
+    {
+        TimeProvider clock = services.GetRequiredService<TimeProvider>();
+        if (OptionsOf(services).AuditFile is null)
+        {
+            // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
+            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock);
+        }
+
+        // The empty write makes the start fail if the file cannot be written.
+        AuditFile file = services.GetRequiredService<AuditFile>();
+        file.Write([]);
+        return new AuditTrail(file.Write, file, clock);
+    }
+
+    /// <summary>
+    /// Builds the CORS policy. Browser credentials such as cookies are not allowed: a page must set the Authorization header itself.
+    /// </summary>
+    private static void Allow(CorsPolicyBuilder policy, GuardOptions options) =>
+        policy
+            .WithOrigins(options.Origins)
+            .AllowAnyMethod()
+            .AllowAnyHeader()
+            .WithExposedHeaders(s_exposedHeaders)
+            .SetPreflightMaxAge(s_preflightAge);
+
+    private static void TrustProxies(ForwardedHeadersOptions forwarded, GuardOptions options)
+    {
+        forwarded.KnownProxies.Clear();
+        forwarded.KnownIPNetworks.Clear();
+        foreach (System.Net.IPNetwork proxy in options.Proxies)
+        {
+            forwarded.KnownIPNetworks.Add(proxy);
+        }
+
+        // Follow a chain of trusted proxies of any length. With an empty list the framework would trust every sender, so ignore the headers
+        // then.
+        forwarded.ForwardLimit = null;
+        forwarded.ForwardedHeaders =
+            options.Proxies.Length > 0 ? ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto : ForwardedHeaders.None;
+    }
+}

@@ -1,0 +1,106 @@
+using System.Threading.RateLimiting;
+using LockService.Api.Access;
+using LockService.Api.Connections;
+using LockService.Api.Limits.Limiters;
+using LockService.Api.Problems;
+using LockService.Api.Settings;
+using LockService.Store.Requests;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Api.Limits;
+
+/// <summary>
+/// Middleware that enforces per-client quotas, so that one client cannot exhaust the service. It limits waiting requests, event streams,
+/// unread responses, connections and the request rate, and attributes stored data to the client (<see cref="StoreAccount"/>). A client is a
+/// principal, or an IP address if it is anonymous. Anonymous clients have a quota only if one is configured.
+/// </summary>
+internal sealed class CallerShares(
+    RequestDelegate next,
+    IOptionsMonitor<QuotaOptions> quotas,
+    IOptions<ServerOptions> server,
+    IOptions<AccessOptions> access,
+    UnreadResponses unread
+)
+{
+    private readonly bool _requiresAuthentication = access.Value.IsOn;
+    private readonly ServerOptions _limits = server.Value;
+
+    // Each quota has a timer, so it is created on first use.
+    private readonly Lazy<CallerQuota> _waiting = new(() => CallerQuota.AtOnce("waiting requests"));
+    private readonly Lazy<CallerQuota> _connections = new(() => CallerQuota.AtOnce("connections"));
+    private readonly Lazy<CallerQuota> _requests = new(() => CallerQuota.PerSecond("requests per second"));
+
+    /// <summary>Event streams and long polls have their own quota, so that a client with many watches can still wait for a lock.</summary>
+    private readonly Lazy<CallerQuota> _following = new(() => CallerQuota.AtOnce("event streams and long polls"));
+
+    public Task InvokeAsync(HttpContext context)
+    {
+        ClientConnection? connection = context.Features.Get<ClientConnection>();
+        connection?.MarkActive();
+        EndpointMetadataCollection? endpoint = context.GetEndpoint()?.Metadata;
+        // Health probes bypass the quotas, so a client at its limit cannot make the instance look unhealthy.
+        if (endpoint?.GetMetadata<RouteAccess>()?.Area == PublicArea.Probes)
+        {
+            return next(context);
+        }
+
+        bool isKnown = context.Principal is not null;
+        QuotaOptions options = quotas.CurrentValue;
+        bool hasShare = options.PrincipalSharePercent < 100 || isKnown;
+        int percent = hasShare ? options.SharePercent : 100;
+        StoreAccount.Current = hasShare ? CallerAddress.NameOf(context) : null;
+        if (options.RequestsPerSecond is { } limit)
+        {
+            _requests.Value.Take(CallerAddress.NameOf(context), limit).Dispose();
+        }
+
+        if (endpoint?.GetMetadata<LargeResponseMetadata>() is not null)
+        {
+            unread.Require(CallerAddress.NameOf(context), percent);
+        }
+
+        if (connection is not null)
+        {
+            Use(connection, context, isAdmitted: isKnown || !_requiresAuthentication, percent);
+        }
+
+        Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
+        return percent < 100 && endpoint?.GetMetadata<MayWait>() is not null
+            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(_limits.MaxWaiters, percent)))
+            : next(context);
+    }
+
+    private async Task WaitAsync(HttpContext context, RateLimitLease slot)
+    {
+        using (slot)
+        {
+            await next(context);
+        }
+    }
+
+    private void Use(ClientConnection connection, HttpContext context, bool isAdmitted, int percent)
+    {
+        try
+        {
+            if (isAdmitted)
+            {
+                connection.Admit();
+            }
+
+            if (percent < 100)
+            {
+                connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(_limits.MaxConnections, percent));
+            }
+        }
+        catch (ProblemException)
+        {
+            connection.CloseAfter(context);
+            if (context.GetEndpoint()?.Metadata.GetMetadata<ServesHolders>() is null)
+            {
+                throw;
+            }
+        }
+    }
+
+    private static int ShareOf(long all, int percent) => (int)Math.Max(1, all * percent / 100);
+}

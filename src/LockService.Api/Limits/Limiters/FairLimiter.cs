@@ -1,0 +1,119 @@
+using System.Threading.RateLimiting;
+
+namespace LockService.Api.Limits.Limiters;
+
+/// <summary>
+/// Two of the framework's concurrency limiters in series. A request first waits for one of its client's slots and only then for a global
+/// slot, so a client with many requests cannot starve the others.
+/// </summary>
+/// <remarks>
+/// The framework's chained limiter and its middleware report a cancelled wait with several exceptions, which would make rejections
+/// expensive when CPU time is short.
+/// </remarks>
+/// <param name="slots">The total number of slots.</param>
+/// <param name="share">The number of slots that one client may hold.</param>
+internal sealed class FairLimiter(int slots, int share) : IDisposable
+{
+    /// <summary>The length of each queue. Further requests get no slot, without waiting.</summary>
+    private const int MaxQueued = 10_000;
+
+    private readonly ConcurrencyLimiter _all = new(OptionsFor(slots));
+
+    /// <summary>It has a timer that removes idle clients, so it is created on first use.</summary>
+    private readonly Lazy<PartitionedRateLimiter<string>> _callers = new(() =>
+        PartitionedRateLimiter.Create((string caller) => RateLimitPartition.GetConcurrencyLimiter(caller, _ => OptionsFor(share)))
+    );
+
+    /// <summary>The number of requests that are waiting for a global slot.</summary>
+    internal long Queued => _all.GetStatistics()!.CurrentQueuedCount;
+
+    /// <summary>Waits for both slots, which the caller must dispose.</summary>
+    /// <returns>Null if a queue is full or the wait was cancelled.</returns>
+    internal async ValueTask<(RateLimitLease Own, RateLimitLease Global)?> AcquireAsync(string caller, CancellationToken cancellationToken)
+    {
+        if (await IfAcquiredAsync(_callers.Value.AcquireAsync(caller, 1, cancellationToken)) is not { } own)
+        {
+            return null;
+        }
+
+        if (await IfAcquiredAsync(_all.AcquireAsync(1, cancellationToken)) is not { } global)
+        {
+            own.Dispose();
+            return null;
+        }
+
+        return (own, global);
+    }
+
+    public void Dispose()
+    {
+        _all.Dispose();
+        if (_callers.IsValueCreated)
+        {
+            _callers.Value.Dispose();
+        }
+    }
+
+    private static ConcurrencyLimiterOptions OptionsFor(int slots) => new() { PermitLimit = slots, QueueLimit = MaxQueued };
+
+    private static async ValueTask<RateLimitLease?> IfAcquiredAsync(ValueTask<RateLimitLease> attempt)
+    {
+        Task<RateLimitLease> wait = attempt.AsTask();
+        await ((Task)wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !wait.IsCanceled && await wait is { IsAcquired: true } lease ? lease : null;
+    }
+}
+
+/// <summary>One request's slot. It may be disposed repeatedly, from any thread, and while the request is still waiting for it.</summary>
+/// <param name="limiter">The limiter to take the slot from.</param>
+/// <param name="caller">The client's principal or address.</param>
+internal sealed class FairLimiterSlot(FairLimiter limiter, string caller) : IDisposable
+{
+    private const int Taken = 1;
+    private const int Over = 2;
+
+    private (RateLimitLease Own, RateLimitLease Global) _leases;
+    private int _state;
+
+    /// <summary>Waits for the slot, which is held until this object is disposed. After a success it must not be called again.</summary>
+    /// <param name="timeout">The longest wait.</param>
+    /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
+    /// <returns>False if no slot became free in time, or the client disconnected.</returns>
+    internal async Task<bool> TakeAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        ValueTask<(RateLimitLease, RateLimitLease)?> attempt = limiter.AcquireAsync(caller, stop.Token);
+        if (!attempt.IsCompleted)
+        {
+            stop.CancelAfter(timeout);
+        }
+
+        if (await attempt is not { } leases)
+        {
+            return false;
+        }
+
+        _leases = leases;
+        if (Interlocked.CompareExchange(ref _state, Taken, 0) != 0)
+        {
+            // This object was disposed during the wait.
+            Release();
+        }
+
+        return true;
+    }
+
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _state, Over) == Taken)
+        {
+            Release();
+        }
+    }
+
+    private void Release()
+    {
+        _leases.Global.Dispose();
+        _leases.Own.Dispose();
+    }
+}

@@ -1,0 +1,72 @@
+using System.Formats.Asn1;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace LockService.Api.Principals;
+
+/// <summary>
+/// A name in a certificate, together with its kind. The kind is part of the comparison, so that a client cannot impersonate a subject with
+/// a DNS name that has the same text.
+/// </summary>
+internal readonly record struct CertificateName(CertificateNameKind Kind, string Text)
+{
+    private static readonly Asn1Tag s_hostName = new(TagClass.ContextSpecific, 2);
+    private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
+
+    /// <summary>
+    /// Parses a name from the key file. The kind is unambiguous: a subject starts with an attribute type and <c>=</c>, a URI with a
+    /// scheme and a colon, and a host name contains neither character.
+    /// </summary>
+    internal static CertificateName Parse(string text) =>
+        new(
+            text.AsSpan().IndexOfAny('=', ':') is >= 0 and var mark
+                ? text[mark] == '='
+                    ? CertificateNameKind.Subject
+                    : CertificateNameKind.Uri
+                : CertificateNameKind.HostName,
+            text
+        );
+
+    /// <summary>
+    /// Returns the subject, followed by the DNS and URI subject alternative names (RFC 5280, 4.2.1.6) in certificate order. These must
+    /// be ASCII, so others are skipped.
+    /// </summary>
+    /// <exception cref="AsnContentException">The extension with the alternative names is malformed.</exception>
+    internal static IEnumerable<CertificateName> AllOf(X509Certificate2 certificate)
+    {
+        yield return new CertificateName(CertificateNameKind.Subject, certificate.Subject);
+        foreach (X509SubjectAlternativeNameExtension extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
+        {
+            AsnReader names = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
+            while (names.HasData)
+            {
+                Asn1Tag tag = names.PeekTag();
+                if (tag != s_hostName && tag != s_uri)
+                {
+                    names.ReadEncodedValue();
+                    continue;
+                }
+
+                byte[] text = names.ReadOctetString(tag);
+                if (Ascii.IsValid(text))
+                {
+                    CertificateNameKind kind = tag == s_uri ? CertificateNameKind.Uri : CertificateNameKind.HostName;
+                    yield return new CertificateName(kind, Encoding.ASCII.GetString(text));
+                }
+            }
+        }
+    }
+}
+
+/// <summary>The kinds of names in certificates.</summary>
+internal enum CertificateNameKind
+{
+    /// <summary>A distinguished name, such as <c>CN=ada</c>.</summary>
+    Subject,
+
+    /// <summary>A DNS name, such as <c>ada.example</c>.</summary>
+    HostName,
+
+    /// <summary>A URI, such as <c>spiffe://example/ada</c>.</summary>
+    Uri,
+}

@@ -1,0 +1,89 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using LockService.Api.Http;
+using LockService.Contracts;
+
+namespace LockService.Api.Principals;
+
+/// <summary>The level of a permission. Each level includes the preceding ones.</summary>
+internal enum Verb
+{
+    /// <summary>Read, list and watch a resource.</summary>
+    Read,
+
+    /// <summary>Perform normal operations, such as acquire, increment and enqueue.</summary>
+    Use,
+
+    /// <summary>Perform operations that affect other clients, such as force-release, changing settings and deleting.</summary>
+    Admin,
+}
+
+/// <summary>One permission, such as <c>use locks/billing.*</c>, <c>read counters/*</c>, <c>use */billing.*</c> or <c>admin *</c>.</summary>
+/// <param name="Verb">The permission level.</param>
+/// <param name="Kind">The kind of resource as it appears in routes, or null for all kinds.</param>
+/// <param name="Names">The names that the permission covers.</param>
+internal sealed partial record Permission(Verb Verb, string? Kind, NamePattern Names)
+{
+    private const string All = "*";
+
+    /// <summary>Parses a permission from the key file, in which names are literal. Returns null if it is invalid.</summary>
+    internal static Permission? Parse(string permission) => Parse(permission, decode: name => name);
+
+    /// <summary>
+    /// Finds the permissions in a token's claim, and ignores scopes for other services. The claim is either a string in which U+0020 alone
+    /// separates the scopes (RFC 6749, 3.3), or an array with one scope in each item. Names in a scope are percent-encoded.
+    /// </summary>
+    /// <remarks>
+    /// Identity providers build scopes from text that their users choose. No character in such text may therefore start another scope, and
+    /// no escape may turn into a wildcard.
+    /// </remarks>
+    internal static IEnumerable<Permission> FindAll(JsonElement claim)
+    {
+        IEnumerable<string> scopes = claim.ValueKind switch
+        {
+            JsonValueKind.String => claim.GetString()!.Split(' '),
+            JsonValueKind.Array => claim
+                .EnumerateArray()
+                .Where(item => item.ValueKind == JsonValueKind.String)
+                .Select(item => item.GetString()!),
+            _ => [],
+        };
+        return scopes.Select(scope => Parse(scope, PercentEncoding.Decode)).OfType<Permission>();
+    }
+
+    internal bool Covers(Verb verb, string kind) => Verb >= verb && (Kind is null || Kind == kind);
+
+    private static Permission? Parse(string permission, Func<string, string?> decode)
+    {
+        if (Form().Match(permission) is not { Success: true } match)
+        {
+            return null;
+        }
+
+        string kind = match.Groups["kind"].Value;
+        string names = match.Groups["names"] is { Success: true } group ? group.Value : All;
+        bool isPrefix = names.EndsWith('*');
+        if (decode(isPrefix ? names[..^1] : names) is not { } text)
+        {
+            return null;
+        }
+
+        return ResourceNames.IsValid(text) || (isPrefix && ResourceNames.FindPrefixError(text) is null)
+            ? new Permission(
+                Enum.Parse<Verb>(match.Groups["verb"].Value, ignoreCase: true),
+                kind == All ? null : kind,
+                new NamePattern(text, isPrefix)
+            )
+            : null;
+    }
+
+    /// <summary>A colon may replace the space after the verb, because OAuth scopes cannot contain spaces.</summary>
+    [GeneratedRegex(@"^(?<verb>read|use|admin)[ :](?<kind>\*|[a-z-]+(?=/))(/(?<names>.+))?\z")]
+    private static partial Regex Form();
+}
+
+/// <summary>An exact resource name, or a name prefix.</summary>
+internal readonly record struct NamePattern(string Text, bool IsPrefix)
+{
+    internal bool Matches(string name) => IsPrefix ? name.StartsWith(Text, StringComparison.Ordinal) : name == Text;
+}

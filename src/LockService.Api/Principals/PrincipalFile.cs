@@ -1,0 +1,133 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace LockService.Api.Principals;
+
+/// <summary>The JSON file that lists the principals with their credentials and permissions.</summary>
+/// <remarks>
+/// <code>
+/// { "principals": [
+///   { "name": "billing", "keys": [{ "id": "...", "sha256": "...", "expires": "2027-01-31T00:00:00Z" }], "permissions": ["use locks/billing.*"] },
+///   { "name": "reports", "certificates": ["CN=reports"], "permissions": ["read *"] } ] }
+/// </code>
+/// </remarks>
+internal sealed record PrincipalFile
+{
+    public required IReadOnlyList<Principal> Principals { get; init; }
+
+    /// <exception cref="FormatException">The file is invalid. The message explains why and contains no secret.</exception>
+    internal static PrincipalFile Parse(byte[] json)
+    {
+        PrincipalFile file;
+        try
+        {
+            file = JsonSerializer.Deserialize(json, PrincipalJson.Default.PrincipalFile)
+                ?? throw new FormatException("it must be a JSON object, but is null.");
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException(e.Message, e);
+        }
+
+        file.Check();
+        return file;
+    }
+
+    private void Check()
+    {
+        if (
+            Principals.Any(principal =>
+                principal is null
+                || principal.Keys.Contains(null!)
+                || principal.Certificates.Contains(null!)
+                || principal.Permissions.Contains(null!)
+            )
+        )
+        {
+            throw new FormatException("a list contains null.");
+        }
+
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        var credentials = new HashSet<string>(StringComparer.Ordinal);
+        foreach (Principal principal in Principals)
+        {
+            Require(
+                CallerIdentity.IsName(principal.Name) && names.Add(principal.Name),
+                principal,
+                "the name must be unique and have 1 to 200 characters, without control characters."
+            );
+            Require(principal.Keys.Count <= Principal.MaxKeys, principal, $"a principal can have at most {Principal.MaxKeys} keys.");
+            foreach (PrincipalKey key in principal.Keys)
+            {
+                Require(key.Hash is not null, principal, $"sha256 of key '{key.Id}' must be a SHA-256 hash of 64 hexadecimal digits.");
+                Require(key.Id.Length > 0 && credentials.Add(key.Id), principal, $"the key id '{key.Id}' is used twice, or empty.");
+            }
+
+            foreach (string subject in principal.Certificates)
+            {
+                Require(subject.Length > 0 && credentials.Add(subject), principal, $"the certificate '{subject}' is used twice, or empty.");
+            }
+
+            foreach (string permission in principal.Permissions)
+            {
+                Require(
+                    Permission.Parse(permission) is not null,
+                    principal,
+                    $"'{permission}' is not a permission. Valid examples are 'use locks/{principal.Name}.*' and 'read *'."
+                );
+            }
+        }
+    }
+
+    private static void Require(bool isRight, Principal principal, string mistake)
+    {
+        if (!isRight)
+        {
+            throw new FormatException($"principal '{principal.Name}': {mistake}");
+        }
+    }
+}
+
+/// <summary>An identity with its credentials and permissions.</summary>
+/// <remarks>The optional lists have setters, because the generated deserializer would set an omitted init-only property to null.</remarks>
+internal sealed record Principal
+{
+    /// <summary>Two keys allow rotation without downtime.</summary>
+    internal const int MaxKeys = 2;
+
+    public required string Name { get; init; }
+
+    public IReadOnlyList<PrincipalKey> Keys { get; set; } = [];
+
+    /// <summary>The subjects or subject alternative names of the principal's client certificates.</summary>
+    public IReadOnlyList<string> Certificates { get; set; } = [];
+
+    public required IReadOnlyList<string> Permissions { get; init; }
+}
+
+/// <summary>The id and hash of an API key. They are enough to verify the key, but not to use it.</summary>
+internal sealed record PrincipalKey
+{
+    public required string Id { get; init; }
+
+    public required string Sha256 { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Expires { get; init; }
+
+    /// <summary>The hash as bytes, or null if <see cref="Sha256"/> is malformed.</summary>
+    [JsonIgnore]
+    internal byte[]? Hash => Sha256.Length == 64 && Sha256.All(char.IsAsciiHexDigit) ? Convert.FromHexString(Sha256) : null;
+}
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    AllowDuplicateProperties = false,
+    AllowTrailingCommas = true,
+    ReadCommentHandling = JsonCommentHandling.Skip,
+    RespectNullableAnnotations = true,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
+)]
+[JsonSerializable(typeof(PrincipalFile))]
+internal sealed partial class PrincipalJson : JsonSerializerContext;
