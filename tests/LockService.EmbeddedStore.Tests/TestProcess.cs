@@ -1,4 +1,3 @@
-using LockService.EmbeddedStore.Tests.Durability;
 using LockService.EmbeddedStore.Tests.Storage;
 using Xunit.MicrosoftTestingPlatform;
 

@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using LockService.Testing;
+using LockService.ZooKeeper.Tests.Session;
 using Xunit;
 
 namespace LockService.ZooKeeper.Tests;

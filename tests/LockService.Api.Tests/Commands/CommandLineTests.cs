@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using LockService.Api.Commands;
 using LockService.Api.OpenApi;
 using LockService.Api.Settings;
-using LockService.Api.Tests.Hosting;
 using Xunit;
 
 namespace LockService.Api.Tests.Commands;

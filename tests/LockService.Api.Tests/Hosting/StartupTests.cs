@@ -1,5 +1,6 @@
+using LockService.Api.Tests.Settings;
 using Xunit;
-using static LockService.Api.Tests.Hosting.FailedStart;
+using static LockService.Api.Tests.FailedStart;
 
 namespace LockService.Api.Tests.Hosting;
 

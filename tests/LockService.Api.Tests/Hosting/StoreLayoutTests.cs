@@ -3,7 +3,7 @@ using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
-using static LockService.Api.Tests.Hosting.FailedStart;
+using static LockService.Api.Tests.FailedStart;
 
 namespace LockService.Api.Tests.Hosting;
 

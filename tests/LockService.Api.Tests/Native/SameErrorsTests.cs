@@ -2,8 +2,6 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LockService.Api.Settings;
-using LockService.Api.Tests.Fuzzing;
-using LockService.Api.Tests.Hosting;
 using LockService.Testing;
 using Xunit;
 

@@ -2,8 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using LockService.Api.Tests.Access;
-using LockService.Api.Tests.Hosting;
 using LockService.Testing;
 using Xunit;
 
@@ -93,7 +91,10 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
         await client.GetStream().WriteAsync(new byte[] { 22, 3, 3, 0, 4, 1, 0, 0, 0 });
 
         await Eventually.TrueAsync("the exception is logged", () => _service.Log.Contains("Exception", StringComparison.Ordinal));
-        Assert.Matches(@"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakes\.<?ServeAsync", _service.Log);
+        Assert.Matches(
+            @"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakes\.<?ServeAsync",
+            _service.Log
+        );
     }
 
     [Fact]

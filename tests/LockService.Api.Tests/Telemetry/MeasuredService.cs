@@ -1,4 +1,3 @@
-using LockService.Api.Tests.Guards;
 using LockService.Testing;
 using Xunit;
 

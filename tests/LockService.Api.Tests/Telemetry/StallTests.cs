@@ -7,7 +7,6 @@ using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
-using KeyedService = LockService.Api.Tests.Access.KeyedService;
 
 namespace LockService.Api.Tests.Telemetry;
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using LockService.Client;
+using LockService.Contracts;
 using LockService.Testing;
 using Xunit;
 
@@ -47,5 +48,29 @@ public sealed class JsonOutputTests(ServiceFixture service)
 
         Assert.Equal((125, ""), (exitCode, output));
         Assert.Equal(400, (int)JsonNode.Parse(errors.Split('\n')[^1])!["status"]!);
+    }
+
+    [Fact]
+    public async Task Every_resource_can_be_listed_and_read_as_JSON()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await using LockHandle? held = await client.Locks.TryAcquireAsync("seen:x");
+        await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync("seen:x", new PermitOptions { Limit = 1 });
+        await using LeadershipHandle? lead = await client.Elections.TryCampaignAsync("seen:x", new CampaignOptions { Candidate = "me" });
+        await using MemberHandle member = await client.Groups.JoinAsync("seen:x", "me");
+        await client.Queues.EnqueueAsync("seen:x", new JsonText("1"u8.ToArray()));
+        await client.Counters.IncrementAsync("seen:x");
+        await client.Configuration.TryPutAsync("seen:x", "1"u8.ToArray());
+
+        foreach (string kind in (string[])["lock", "semaphore", "election", "group", "queue", "counter"])
+        {
+            (int listed, string list, _) = await Lockctl.RunAsync(service.Address, kind, "list", "--prefix", "seen:", "--json");
+            (int found, string one, _) = await Lockctl.RunAsync(service.Address, kind, "get", "seen:x", "--json");
+            Assert.Equal((0, 0), (listed, found));
+            Assert.Contains("seen:x", Assert.Single(list.Split('\n')), StringComparison.Ordinal);
+            Assert.Contains("seen:x", one, StringComparison.Ordinal);
+        }
+
+        Assert.Contains("seen:x", (await Lockctl.RunAsync(service.Address, "config", "list", "--json")).Output, StringComparison.Ordinal);
     }
 }

@@ -228,4 +228,46 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
 
         Assert.Equal(124, await command.EndAsync());
     }
+
+    [Fact]
+    public async Task Run_names_the_holder_if_the_lock_is_held()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using LockHandle held = await client.Locks.AcquireAsync("wanted");
+
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "wanted", "--wait", "0", "--", "true");
+
+        Assert.Equal((75, "lockctl: could not acquire wanted: held by billing-7."), (exitCode, errors));
+    }
+
+    [Fact]
+    public async Task Run_names_the_holder_while_it_waits()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        LockHandle held = await client.Locks.AcquireAsync("contended");
+        string errors = Path.GetTempFileName();
+
+        await using Lockctl waiter = Lockctl.StartCommand(
+            service.Address,
+            ["sh", "-c", "exec \"$0\" run contended --wait forever -- true 2> \"$1\"", Lockctl.Path, errors]
+        );
+        await Eventually.TrueAsync("lockctl names the holder", () =>
+            File.ReadAllText(errors).Contains("waiting for contended: held by billing-7.", StringComparison.Ordinal)
+        );
+        await held.DisposeAsync();
+
+        Assert.Equal(0, await waiter.EndAsync());
+        File.Delete(errors);
+    }
+
+    [Theory]
+    [InlineData("no-such-program", 127, "lockctl: no-such-program: command not found")]
+    [InlineData("./no-such-program", 127, "lockctl: ./no-such-program: no such file")]
+    [InlineData("/etc/passwd", 126, "lockctl: /etc/passwd: Permission denied")]
+    public async Task Program_that_cannot_start_is_reported_like_in_a_shell(string program, int expected, string message)
+    {
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "free", "--", program);
+
+        Assert.Equal((expected, message), (exitCode, errors));
+    }
 }

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace LockService.Client.Tests.Settings;
 
-/// <summary>The configuration provider during outages, with malformed values, and with failing listeners.</summary>
+/// <summary>Loading and reloading, also during outages, with malformed values, and with failing listeners.</summary>
 public sealed class ServiceConfigurationProviderTests(ServiceFixture service) : IClassFixture<ServiceFixture>, IAsyncLifetime
 {
     private readonly string _key = $"app-{Guid.NewGuid():n}";
@@ -85,6 +85,38 @@ public sealed class ServiceConfigurationProviderTests(ServiceFixture service) : 
         }
 
         Assert.Equal(file, Assert.Single(_directory.GetFiles()).FullName);
+    }
+
+    [Fact]
+    public async Task Configuration_provider_reloads_after_a_change()
+    {
+        await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"a","ports":[25,587]}}"""));
+        await _client.Configuration.TryPutAsync("shop.banner", Encoding.UTF8.GetBytes("Hello"), contentType: "text/plain");
+        IConfigurationRoot read = new ConfigurationBuilder()
+            .AddLockService("shop", new LockServiceOptions { Url = service.Address })
+            .Build();
+        using var end = (IDisposable)read;
+        Assert.Equal(("a", "587", "Hello"), (read["mail:host"], read["mail:ports:1"], read["banner"]));
+
+        service.Link.Cut();
+        await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"b"}}"""));
+
+        await Eventually.TrueAsync("the new value is loaded", () => read["mail:host"] == "b" && read["mail:ports:1"] is null);
+    }
+
+    [Fact]
+    public async Task Value_of_half_a_megabyte_round_trips()
+    {
+        byte[] body = Encoding.UTF8.GetBytes($$"""{"text":"{{new string('x', 500_000)}}","last":7}""");
+
+        Assert.Equal(body.Length, (await _client.Configuration.TryPutAsync("large", body))!.Size);
+
+        Assert.Equal(body, (await _client.Configuration.GetAsync("large"))!.Bytes);
+        IConfigurationRoot read = new ConfigurationBuilder()
+            .AddLockService("large", new LockServiceOptions { Url = service.Address })
+            .Build();
+        using var end = (IDisposable)read;
+        Assert.Equal(("7", 500_000), (read["last"], read["text"]!.Length));
     }
 
     private IConfigurationRoot Build(bool optional = false, string? cacheFile = null) =>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using LockService.EmbeddedStore.Tests.Wire;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;

@@ -1,4 +1,3 @@
-using LockService.EmbeddedStore.Tests.Wire;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
 

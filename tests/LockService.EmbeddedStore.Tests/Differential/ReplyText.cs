@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using LockService.EmbeddedStore.Tests.Wire;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
 

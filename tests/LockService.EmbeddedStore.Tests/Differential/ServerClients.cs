@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using LockService.EmbeddedStore.Tests.Wire;
 using LockService.ZooKeeper.Protocol;
 
 namespace LockService.EmbeddedStore.Tests.Differential;

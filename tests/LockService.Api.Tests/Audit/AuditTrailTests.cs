@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using LockService.Api.Audit;
+using LockService.Testing;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace LockService.Api.Tests.Audit;
+
+/// <summary>Writing the audit log never blocks a request, and dropped lines are reported.</summary>
+public sealed partial class AuditTrailTests
+{
+    [Fact]
+    public async Task Changes_are_dropped_last_and_dropped_lines_are_counted()
+    {
+        using var output = new StuckStream();
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
+        byte[] line = Encoding.ASCII.GetBytes(new string('x', 1023) + "\n");
+        trail.Add(AuditCategory.Change, line);
+        await Eventually.TrueAsync("the output is stuck", () => output.IsReached);
+        byte[] refusal = Encoding.ASCII.GetBytes(new string('r', 1023) + "\n");
+        for (int i = 0; i < (AuditTrail.MaxOtherBytes / line.Length) + 5; i++)
+        {
+            trail.Add(AuditCategory.Rejection, refusal);
+        }
+
+        for (int i = 0; i < (AuditTrail.MaxChangeBytes / line.Length) + 7; i++)
+        {
+            trail.Add(AuditCategory.Change, line);
+        }
+
+        trail.Add(AuditCategory.Read, refusal);
+        output.GoOn();
+
+        await Eventually.TrueAsync("the dropped lines are reported", () =>
+            output.Text.Contains("7 changes and 6 other requests were dropped", StringComparison.Ordinal)
+        );
+        Assert.Equal(1 + (AuditTrail.MaxChangeBytes / line.Length), output.Text.Split('\n').Count(text => text.StartsWith('x')));
+    }
+
+    [Fact]
+    public async Task Flood_of_rejections_is_rate_limited_and_the_rest_is_counted()
+    {
+        using var output = new Output();
+        var clock = new FakeTimeProvider();
+        await using var trail = new AuditTrail(output.Write, new object(), clock);
+
+        Assert.Equal(AuditTrail.MaxRejectionsPerClient, Enumerable.Range(0, 1_000).Count(_ => trail.TryCountRejection("noisy")));
+        Assert.Equal(
+            AuditTrail.MaxRejections - AuditTrail.MaxRejectionsPerClient,
+            Enumerable.Range(0, 1_000).Count(i => trail.TryCountRejection($"{i}"))
+        );
+
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(trail.TryCountRejection("noisy"));
+        await Eventually.TrueAsync("all are counted", () =>
+        {
+            // The trail collects lines for a moment before it writes them.
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return Missing().Matches(output.Text).Sum(match => int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)) == 1_900;
+        });
+    }
+
+    [Fact]
+    public async Task Mass_expiry_is_rate_limited_and_the_rest_is_counted()
+    {
+        using var output = new Output();
+        var clock = new FakeTimeProvider();
+        await using var trail = new AuditTrail(output.Write, new object(), clock);
+
+        Assert.Equal(AuditTrail.MaxExpiries, Enumerable.Range(0, AuditTrail.MaxExpiries + 250).Count(_ => trail.TryCountExpiry()));
+        Assert.True(trail.TryCountRejection("late"));
+
+        clock.Advance(AuditTrail.ExpiryWindow);
+        Assert.True(trail.TryCountExpiry());
+        await Eventually.TrueAsync("the omitted expiries are reported", () =>
+            output.Text.Contains("250 more leases expired", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Failed_write_is_retried_without_losing_lines()
+    {
+        using var output = new FullDisk();
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
+
+        trail.Add(AuditCategory.Change, "first\n"u8);
+        await Eventually.TrueAsync("a write has failed", () => output.Failures > 0);
+        trail.Add(AuditCategory.Change, "second\n"u8);
+
+        await Eventually.TrueAsync("all lines are written", () => output.Text.EndsWith("second\n", StringComparison.Ordinal));
+        Assert.Equal(["fir", "first", "second", ""], output.Text.Split('\n'));
+    }
+
+    [GeneratedRegex("0 changes and ([0-9]+) other requests were dropped")]
+    private static partial Regex Missing();
+
+    /// <summary>An output that fails once after writing half a line, and then works.</summary>
+    private sealed class FullDisk : Output
+    {
+        internal int Failures { get; private set; }
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            if (buffer.Length > 0 && Failures == 0)
+            {
+                base.Write(buffer[..3]);
+                Failures++;
+                throw new IOException("No space left on device");
+            }
+
+            base.Write(buffer);
+        }
+    }
+
+    /// <summary>An output that blocks until it is opened.</summary>
+    private sealed class StuckStream : Output
+    {
+        private readonly ManualResetEventSlim _open = new();
+
+        internal bool IsReached { get; private set; }
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            IsReached = true;
+            _open.Wait();
+            base.Write(buffer);
+        }
+
+        internal void GoOn() => _open.Set();
+
+        protected override void Dispose(bool disposing)
+        {
+            _open.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+
+    /// <summary>An output that records what was written.</summary>
+    private class Output : MemoryStream
+    {
+        private readonly Lock _gate = new();
+
+        internal string Text
+        {
+            get
+            {
+                lock (_gate)
+                {
+                    return Encoding.ASCII.GetString(ToArray());
+                }
+            }
+        }
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            lock (_gate)
+            {
+                base.Write(buffer);
+            }
+        }
+    }
+}

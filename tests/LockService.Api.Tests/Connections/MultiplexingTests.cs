@@ -1,0 +1,40 @@
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Api.Tests.Connections;
+
+/// <summary>The requests of one client on a single HTTP/2 connection, where each waiting request occupies a stream.</summary>
+public sealed class MultiplexingTests
+{
+    private const int Waiters = 500;
+
+    [Fact]
+    public async Task Hundreds_of_waiting_requests_do_not_block_a_renewal_or_release_on_their_connection()
+    {
+        await using InProcessService service = await InProcessService.StartOnAsync(
+            "",
+            InProcessService.WithHttp2,
+            "--LockService:Store=memory"
+        );
+        await service.ReadyAsync();
+        var client = new Caller(service.Http2);
+        string leaseId = (await client.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
+        List<Task<Answer>> waiting = [];
+        while (waiting.Count < Waiters)
+        {
+            // In groups, so that the load shedder rejects none of them.
+            waiting.AddRange(
+                Enumerable.Range(0, 100).Select(_ => client.PostAsync("/v1/locks/a/acquire", """{"mode":"shared","waitMs":600000}"""))
+            );
+            await Eventually.TrueAsync($"{waiting.Count} requests wait", async () =>
+                (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == waiting.Count
+            );
+        }
+
+        string lease = $$"""{"leaseId":"{{leaseId}}"}""";
+        (await Eventually.CompletesAsync("the renewal returns", client.PostAsync("/v1/locks/a/renew", lease))).Expect(200);
+        (await Eventually.CompletesAsync("the release returns", client.PostAsync("/v1/locks/a/release", lease))).Expect(204);
+
+        Assert.All(await Task.WhenAll(waiting), granted => granted.Expect(200));
+    }
+}

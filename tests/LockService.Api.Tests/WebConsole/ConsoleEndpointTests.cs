@@ -1,0 +1,51 @@
+using Xunit;
+
+namespace LockService.Api.Tests.WebConsole;
+
+/// <summary>Serving the console's static files. Its behavior is tested in a browser.</summary>
+public sealed class ConsoleEndpointTests(ServiceFixture fixture)
+{
+    [Theory]
+    [InlineData("/console", "text/html; charset=utf-8")]
+    [InlineData("/console/app.js", "text/javascript; charset=utf-8")]
+    [InlineData("/console/page.css", "text/css; charset=utf-8")]
+    [InlineData("/console/icon.svg", "image/svg+xml")]
+    public async Task Each_file_comes_with_its_type_and_the_strict_policy(string path, string type)
+    {
+        Answer answer = (await fixture.Caller.GetAsync(path)).Expect(200);
+
+        Assert.Equal(type, answer.Headers["Content-Type"]);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self'; style-src 'self';",
+            answer.Headers["Content-Security-Policy"],
+            StringComparison.Ordinal
+        );
+        Assert.Equal("DENY", answer.Headers["X-Frame-Options"]);
+    }
+
+    [Fact]
+    public async Task Root_path_redirects_browsers_to_the_console()
+    {
+        Answer browser = await fixture.Caller.GetAsync("/", ("Accept", "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"));
+
+        Assert.Contains("console/app.js", browser.Expect(200).Body, StringComparison.Ordinal);
+        (await fixture.Caller.GetAsync("/", ("Accept", "*/*"))).ExpectProblem(404, "not-found");
+    }
+
+    [Fact]
+    public async Task Swagger_UI_has_a_mobile_viewport_and_starts_with_an_overview()
+    {
+        string page = (await fixture.Caller.GetAsync("/swagger/index.html")).Expect(200).Body;
+        string settings = (await fixture.Caller.GetAsync("/swagger/index.js")).Expect(200).Body;
+        Answer document = (await fixture.Caller.GetAsync("/openapi.json")).Expect(200);
+
+        Assert.Contains("name=\"viewport\"", page, StringComparison.Ordinal);
+        Assert.Contains("\"docExpansion\":\"list\"", settings, StringComparison.Ordinal);
+        Assert.Contains("\"filter\":\"\"", settings, StringComparison.Ordinal);
+        Assert.Equal((await fixture.Caller.GetAsync("/v1/status")).Text("version"), (string)document.Json["info"]!["version"]!);
+    }
+
+    [Fact]
+    public async Task Unknown_file_returns_404() =>
+        (await fixture.Caller.GetAsync("/console/appsettings.json")).ExpectProblem(404, "not-found");
+}

@@ -1,0 +1,50 @@
+using LockService.Client;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Cli.Tests.Commands;
+
+[Collection(SharedService.Name)]
+[Trait("Category", "Integration")]
+public sealed class CounterCommandTests(ServiceFixture service)
+{
+    [Fact]
+    public async Task Counter_ttl_is_set_at_creation_and_replaced_by_set()
+    {
+        await using LockServiceClient client = service.NewClient();
+
+        Assert.InRange((await ExpiresInAfterAsync("counter increment expiring --ttl 1h"))!.Value, 1, 3_600_000);
+        Assert.InRange((await ExpiresInAfterAsync("counter set expiring 5 --ttl 1d"))!.Value, 3_600_001, 86_400_000);
+        Assert.Null(await ExpiresInAfterAsync("counter set expiring 5"));
+
+        async Task<long?> ExpiresInAfterAsync(string command)
+        {
+            Assert.Equal(0, await ExitCodeAsync(command.Split(' ')));
+            return (await client.Counters.GetAsync("expiring"))!.ExpiresInMs;
+        }
+    }
+
+    [Fact]
+    public async Task Names_with_slashes_are_listed_like_folders()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Counters.SetAsync("folder/total", 3);
+        await client.Counters.SetAsync("folder/north/1", 1);
+        await client.Counters.SetAsync("folder/north/2", 2);
+
+        (int exitCode, string output) = await ReadAsync("counter", "list", "--prefix", "folder/", "--one-level");
+        (_, string json) = await ReadAsync("counter", "list", "--prefix", "folder/", "--one-level", "--json");
+
+        Assert.Equal(0, exitCode);
+        Assert.Equal(["COUNTER", "folder/north/", "folder/total"], output.Split('\n').Select(line => line.Split(' ')[0]));
+        Assert.StartsWith("""{"prefix":"folder/north/"}""" + "\n", json, StringComparison.Ordinal);
+    }
+
+    private async Task<int> ExitCodeAsync(params string[] command) => (await Lockctl.RunAsync(service.Address, command)).ExitCode;
+
+    private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
+    {
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);
+        return (exitCode, output);
+    }
+}

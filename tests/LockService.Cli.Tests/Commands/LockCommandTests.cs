@@ -1,0 +1,87 @@
+using LockService.Client;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Cli.Tests.Commands;
+
+[Collection(SharedService.Name)]
+[Trait("Category", "Integration")]
+public sealed class LockCommandTests(ServiceFixture service)
+{
+    [Theory]
+    [InlineData("@ann")]
+    [InlineData("user:ann+shop@example.com [5%] #1?")]
+    public async Task Name_with_special_characters_is_taken_literally(string name)
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using LockHandle? held = await client.Locks.TryAcquireAsync(name);
+
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, "lock", "get", name);
+
+        Assert.Equal(0, exitCode);
+        Assert.Contains("billing-7", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lock_get_shows_how_long_the_lock_has_been_held_and_who_waits()
+    {
+        await using var holder = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using var waiter = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "etl-3" });
+        LockHandle held = await holder.Locks.AcquireAsync("shown");
+        Task<LockHandle> waiting = waiter.Locks.AcquireAsync("shown", new LockOptions { Wait = Timeout.InfiniteTimeSpan });
+        await Eventually.TrueAsync("it waits", async () => (await holder.Locks.GetAsync("shown")).QueueLength == 1);
+
+        (_, string output) = await ReadAsync("lock", "get", "shown");
+
+        await held.DisposeAsync();
+        await using LockHandle next = await waiting;
+        Assert.Matches(@"HELD FOR +EXPIRES IN +WAITING\nshown +billing-7 +\d+ +[\d.]+ s +[\d.]+ s +etl-3 for [\d.]+ s$", output);
+    }
+
+    [Fact]
+    public async Task A_lock_may_have_slashes_in_its_name()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-8" });
+        await using LockHandle? held = await client.Locks.TryAcquireAsync("équipe/report");
+
+        (int exitCode, string output) = await ReadAsync("lock", "get", "équipe/report");
+
+        Assert.Equal(0, exitCode);
+        Assert.Contains("billing-8", output, StringComparison.Ordinal);
+        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "lock", "get", "équipe//report")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Lock_is_acquired_renewed_and_released_by_separate_processes()
+    {
+        (int acquired, string lease, _) = await Lockctl.RunAsync(service.Address, "lock", "acquire", "manual", "--ttl", "10m");
+
+        Assert.Equal(0, acquired);
+        Assert.Equal(75, await ExitCodeAsync("lock", "acquire", "manual"));
+        Assert.Equal(0, await ExitCodeAsync("lock", "renew", "manual", lease));
+        Assert.Equal(0, await ExitCodeAsync("lock", "release", "manual", lease));
+        Assert.Equal(124, await ExitCodeAsync("lock", "renew", "manual", lease));
+        Assert.Equal(125, await ExitCodeAsync("lock", "release", "manual", "null"));
+    }
+
+    [Fact]
+    public async Task Force_release_names_the_previous_holder()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using LockHandle? held = await client.Locks.TryAcquireAsync("stuck");
+
+        Assert.Equal(
+            (0, "", "lockctl: revoked stuck from billing-7."),
+            await Lockctl.RunAsync(service.Address, "lock", "force-release", "stuck")
+        );
+        Assert.Equal((0, "", "lockctl: stuck was not held."), await Lockctl.RunAsync(service.Address, "lock", "force-release", "stuck"));
+    }
+
+    private async Task<int> ExitCodeAsync(params string[] command) => (await Lockctl.RunAsync(service.Address, command)).ExitCode;
+
+    private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
+    {
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);
+        return (exitCode, output);
+    }
+}

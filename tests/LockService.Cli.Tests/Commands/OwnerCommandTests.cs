@@ -1,0 +1,61 @@
+using LockService.Client;
+using LockService.Contracts.Locks;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Cli.Tests.Commands;
+
+[Collection(SharedService.Name)]
+[Trait("Category", "Integration")]
+public sealed class OwnerCommandTests(ServiceFixture service)
+{
+    [Fact]
+    public async Task Owner_command_finds_leases_of_every_kind()
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "etl-9" });
+        await using LockHandle? held = await client.Locks.TryAcquireAsync("searched/a");
+        await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync("searched", new PermitOptions { Limit = 1 });
+        await using LeadershipHandle? lead = await client.Elections.TryCampaignAsync(
+            "searched",
+            new CampaignOptions { Candidate = "ETL-9" }
+        );
+
+        (int found, string output) = await ReadAsync("owner", "get", "etl-9");
+        (int nobody, _) = await ReadAsync("owner", "get", "etl-10");
+
+        Assert.Equal((0, 66), (found, nobody));
+        Assert.Equal(["KIND", "locks", "semaphores", "elections"], output.Split('\n').Select(line => line.Split(' ')[0]));
+    }
+
+    [Fact]
+    public async Task Owner_command_lists_a_waiter_once_even_if_several_holders_block_it()
+    {
+        var reads = new LockOptions { Mode = LockMode.Shared };
+        await using LockServiceClient holder = service.NewClient();
+        await using LockServiceClient writer = new(new LockServiceOptions { Url = service.Address, Owner = "late-writer" });
+        await using LockServiceClient reader = new(new LockServiceOptions { Url = service.Address, Owner = "late-reader" });
+        await using LockHandle first = await holder.Locks.AcquireAsync("awaited", reads);
+        await using LockHandle second = await holder.Locks.AcquireAsync("awaited", reads);
+        Task<LockHandle> writing = writer.Locks.AcquireAsync("awaited", new LockOptions { Wait = TimeSpan.FromMinutes(5) });
+        await Eventually.TrueAsync("one waits", async () => (await holder.Locks.GetAsync("awaited")).QueueLength == 1);
+        Task<LockHandle> reading = reader.Locks.AcquireAsync("awaited", reads with { Wait = TimeSpan.FromMinutes(5) });
+        await Eventually.TrueAsync("both wait", async () => (await holder.Locks.GetAsync("awaited")).QueueLength == 2);
+
+        (_, string output) = await ReadAsync("owner", "get", "late-");
+        await first.DisposeAsync();
+        await second.DisposeAsync();
+        await (await writing).DisposeAsync();
+        await (await reading).DisposeAsync();
+
+        Assert.Equal(
+            ["OWNER", "late-writer", "late-reader"],
+            output.Split('\n').Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2])
+        );
+    }
+
+    private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
+    {
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);
+        return (exitCode, output);
+    }
+}

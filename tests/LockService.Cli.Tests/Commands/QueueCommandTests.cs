@@ -1,0 +1,162 @@
+using LockService.Client;
+using LockService.Contracts.Queues;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Cli.Tests.Commands;
+
+/// <summary>The commands that send and receive messages, above all <c>lockctl queue consume</c>.</summary>
+[Collection(SharedService.Name)]
+[Trait("Category", "Integration")]
+public sealed class QueueCommandTests(ServiceFixture service)
+{
+    [Fact]
+    public async Task A_command_runs_for_each_message_until_it_succeeds()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAllAsync(
+            "letters",
+            [new NewMessage { Body = new("\"a\""u8.ToArray()) }, new NewMessage { Body = new("\"b\""u8.ToArray()) }]
+        );
+
+        await using Lockctl worker = Lockctl.Start(
+            service.Address,
+            "queue",
+            "consume",
+            "letters",
+            "--concurrency",
+            "2",
+            "--",
+            "sh",
+            "-c",
+            "read body; echo $body $LOCKSERVICE_DELIVERY; [ $body = '\"a\"' ] || [ $LOCKSERVICE_DELIVERY = 2 ]"
+        );
+        await Eventually.TrueAsync("the queue is empty", async () =>
+            await client.Queues.GetAsync("letters") is { Ready: 0, Delayed: 0, Leased: 0 }
+        );
+        await worker.SignalAsync("TERM");
+
+        Assert.Equal(143, await worker.EndAsync());
+        Assert.Equal(["\"a\" 1", "\"b\" 1", "\"b\" 2"], (await worker.Output).TrimEnd().Split('\n').Order());
+    }
+
+    [Fact]
+    public async Task Command_that_exits_with_0_after_a_signal_to_its_process_group_does_not_acknowledge()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAsync("signalled", 1);
+
+        await using var worker = Lockctl.Start(
+            service.Address,
+            "queue",
+            "consume",
+            "signalled",
+            "--retry-delay",
+            "1h",
+            "--",
+            "sh",
+            "-c",
+            "trap 'exit 0' TERM; kill 0"
+        );
+
+        await Eventually.TrueAsync("the message is returned", async () => await client.Queues.GetAsync("signalled") is { Delayed: 1 });
+    }
+
+    [Fact]
+    public async Task Command_gets_the_trace_and_the_group_and_chooses_the_outcome_with_its_exit_code()
+    {
+        const string Trace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01";
+        await using LockServiceClient client = service.NewClient();
+        string[] enqueue = ["queue", "enqueue", "outcomes", "65", "--group-id", "ada", "--deduplication-key", "a"];
+        await using var producer = Lockctl.Start(service.Address, [$"TRACEPARENT={Trace}"], enqueue);
+        Assert.Equal((0, ""), (await producer.EndAsync(), await producer.Errors));
+        Assert.Contains("dropped as a duplicate", (await Lockctl.RunAsync(service.Address, enqueue)).Errors, StringComparison.Ordinal);
+        await client.Queues.EnqueueAsync("outcomes", 75);
+        await client.Queues.EnqueueAsync("outcomes", 1);
+
+        await using var worker = Lockctl.Start(
+            service.Address,
+            ["TRACEPARENT=inherited"],
+            [
+                "queue",
+                "consume",
+                "outcomes",
+                "--retry-delay",
+                "1h",
+                "--",
+                "sh",
+                "-c",
+                "echo $LOCKSERVICE_GROUP_ID $TRACEPARENT; exit $(cat)",
+            ]
+        );
+        await Eventually.TrueAsync("all are settled", async () =>
+            await client.Queues.GetAsync("outcomes") is { DeadLettered: 1, Delayed: 2 }
+        );
+        await worker.SignalAsync("TERM");
+
+        Assert.Equal($"ada {Trace}", (await worker.Output).Trim());
+        string delayed = (await Lockctl.RunAsync(service.Address, "queue", "messages", "outcomes", "--state", "delayed")).Output;
+        Assert.Matches(@" 0 +released +The command exited with code 75\.", delayed);
+        Assert.Matches(@" 1 +failed +The command exited with code 1\.", delayed);
+    }
+
+    [Fact]
+    public async Task Nack_can_reject_a_message()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAsync("rejected", 1);
+        string lease = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "rejected")).Output.Split('\t')[0];
+
+        Assert.Equal((0, "", ""), await Lockctl.RunAsync(service.Address, "queue", "nack", "rejected", lease, "--outcome", "rejected"));
+
+        Assert.True(await client.Queues.GetAsync("rejected") is { DeadLettered: 1 });
+    }
+
+    [Theory]
+    [InlineData("exit 0")]
+    [InlineData(":")]
+    public async Task Command_that_outlasts_the_shutdown_timeout_is_stopped_and_its_message_is_returned(string onSigterm)
+    {
+        string queue = $"slow-{Guid.NewGuid():n}";
+        string started = Path.Combine(Path.GetTempPath(), queue);
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAsync(queue, 1);
+        string script = $"trap 'echo terminated; {onSigterm}' TERM; touch {started}; while :; do sleep 1 & wait; done";
+        await using Lockctl worker = Lockctl.Start(
+            service.Address,
+            "queue",
+            "consume",
+            queue,
+            "--shutdown-timeout",
+            "100ms",
+            "--",
+            "sh",
+            "-c",
+            script
+        );
+        await Eventually.TrueAsync("the command runs", () => File.Exists(started));
+        File.Delete(started);
+
+        await worker.SignalAsync("TERM");
+
+        Assert.Equal(143, await worker.EndAsync());
+        Assert.Equal("terminated", (await worker.Output).Trim());
+        Assert.True(await client.Queues.GetAsync(queue) is { Ready: 1, Leased: 0 });
+    }
+
+    [Fact]
+    public async Task Message_is_enqueued_dequeued_returned_and_acknowledged()
+    {
+        Assert.Equal(125, await ExitCodeAsync("queue", "enqueue", "manual", "1,\"priority\":9"));
+        Assert.Equal(0, await ExitCodeAsync("queue", "enqueue", "manual", "{\n\"to\":1}"));
+
+        string[] first = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "manual")).Output.Split('\t');
+        Assert.Equal("{ \"to\":1}", first[1]);
+        Assert.Equal(0, await ExitCodeAsync("queue", "nack", "manual", first[0]));
+        string[] second = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "manual", "--wait", "forever")).Output.Split('\t');
+        Assert.Equal(0, await ExitCodeAsync("queue", "ack", "manual", second[0]));
+        Assert.Equal(75, await ExitCodeAsync("queue", "dequeue", "manual"));
+    }
+
+    private async Task<int> ExitCodeAsync(params string[] command) => (await Lockctl.RunAsync(service.Address, command)).ExitCode;
+}
