@@ -54,7 +54,7 @@ public sealed class DistributedRateLimiterTests(ServiceFixture service) : IClass
         ValueTask<RateLimitLease> probe = limiter.AcquireAsync();
         Assert.Equal(allows, (await limiter.AcquireAsync()).IsAcquired);
         Assert.Null(limiter.IdleDuration);
-        response.SetResult(FakeService.Ok(new Contracts.Preview.RateLimits.TakeRateLimitReply("a", Allowed: true, 2, 0, 1)));
+        response.SetResult(FakeService.Ok(new LockService.Contracts.Preview.RateLimits.TakeRateLimitReply("a", Allowed: true, 2, 0, 1)));
 
         Assert.True((await probe).IsAcquired);
         Assert.Equal(2, down.Addresses.Count);

@@ -132,7 +132,9 @@ public sealed class TransportTests : IDisposable
         await Assert.ThrowsAsync<ArgumentNullException>(() => client.Locks.WithLockAsync("a", null!));
         await Assert.ThrowsAsync<ArgumentNullException>(() => client.Elections.RunWhileLeaderAsync("a", null!));
         await Assert.ThrowsAsync<ArgumentNullException>(() => client.Queues.ConsumeAsync("a", null!));
-        await Assert.ThrowsAsync<ArgumentException>(() => client.Queues.EnqueueAsync("a", new[] { new Contracts.Queues.NewMessage() }));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            client.Queues.EnqueueAsync("a", new[] { new LockService.Contracts.Queues.NewMessage() })
+        );
 
         Assert.Empty(_service.Addresses);
     }

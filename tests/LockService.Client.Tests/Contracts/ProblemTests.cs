@@ -1,10 +1,11 @@
 using System.Text.Json;
+using LockService.Contracts;
 using LockService.Contracts.Counters;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Locks;
 using Xunit;
 
-namespace LockService.Contracts.Tests;
+namespace LockService.Client.Tests.Contracts;
 
 public sealed class ProblemTests
 {

@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using LockService.Contracts;
 using Xunit;
 
-namespace LockService.Contracts.Tests;
+namespace LockService.Client.Tests.Contracts;
 
 public sealed class PrintableTextTests
 {

@@ -1,9 +1,10 @@
 using System.Text.RegularExpressions;
+using LockService.Contracts;
 using Xunit;
 
-namespace LockService.Contracts.Tests;
+namespace LockService.Client.Tests.Contracts;
 
-public sealed class ResourceNameTests
+public sealed class ResourceNamesTests
 {
     [Theory]
     [InlineData("user:ann+shop@example.com")]
