@@ -1,41 +1,33 @@
 using LockService.Benchmarks;
-using LockService.Benchmarks.Crowds;
 using LockService.Benchmarks.Deployed;
 using LockService.Benchmarks.Failover;
-using LockService.Benchmarks.Reporting;
-using LockService.Benchmarks.Sections;
+using LockService.Benchmarks.Observers;
 using LockService.Benchmarks.Servers;
+using LockService.Benchmarks.Startup;
+using LockService.Benchmarks.Surge;
 using LockService.Testing;
 
-long start = TimeProvider.System.GetTimestamp();
-string command = args.FirstOrDefault() ?? "";
-BenchmarkOptions options;
-ThroughputSection? throughput;
-LatencySection? latency;
-SizeSection? size;
-Func<Task>? standalone;
+if (args is [Observer.Command, string plan])
+{
+    await Observer.RunAsync(plan);
+    return 0;
+}
+
+Func<Task> run;
 try
 {
-    options = BenchmarkOptions.Parse([.. args.Skip(1)]);
-    standalone = command switch
+    BenchmarkOptions options = BenchmarkOptions.Parse([.. args.Skip(1)]);
+    run = args.FirstOrDefault() switch
     {
-        "deployed" => new DeployedSection(options).RunAsync,
+        "all" or "startup" when options.Rows.Count > 0 => throw new ArgumentException("--rows needs deployed, surge or failover."),
+        "surge" or "failover" when options.Against is not null => throw new ArgumentException("--against needs all, deployed or startup."),
+        "all" => () => RunAllAsync(options),
+        "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
+        "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
+        "surge" => new SurgeSection(options).RunAsync,
         "failover" => new FailoverSection(options).RunAsync,
-        "waiters" => new WaitersSection(options).RunAsync,
-        "surge" => () => SurgeSection.RunAsync(options),
-        "sustained" => () => SustainedSection.RunAsync(options),
-        "all" or "peers" or "latency" or "size" or "endurance" or "report" => null,
-        _ => throw new ArgumentException($"Unknown command '{command}'."),
+        var command => throw new ArgumentException($"Unknown command '{command}'."),
     };
-    if (options.Against is not null && (command is not ("peers" or "deployed" or "waiters" or "surge") || options.Page is not null))
-    {
-        throw new ArgumentException("--against works only with the peers, deployed, waiters and surge commands, and without --page.");
-    }
-
-    TimeSpan limit = options.TotalTime ?? (command == "all" ? TimeSpan.FromMinutes(24) : TimeSpan.FromDays(1));
-    throughput = command is "all" or "peers" ? new ThroughputSection(options) : null;
-    latency = command is "all" or "latency" ? new LatencySection(options) : null;
-    size = command is "all" or "size" ? new SizeSection(options, () => limit - TimeProvider.System.GetElapsedTime(start)) : null;
 }
 catch (ArgumentException e)
 {
@@ -43,25 +35,26 @@ catch (ArgumentException e)
     return 2;
 }
 
-if (standalone is not null)
+await run();
+return 0;
+
+static async Task RunAllAsync(BenchmarkOptions options)
 {
-    await standalone();
-    return 0;
+    await using (ZooKeeperEnsemble ensemble = await Ensembles.StartAsync(Ensembles.LargeHeapGiB))
+    {
+        await new DeployedSection(options).RunAsync(ensemble);
+
+        // The ensemble is warm by now, so only the load generator needs a warm-up.
+        await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
+    }
+
+    await new SurgeSection(options).RunAsync();
+    await new FailoverSection(options).RunAsync();
 }
 
-foreach (StoreKind kind in options.Stores)
-{
-    // Both sections use the same servers, so that these warm up only once.
-    await using var site = new Site(kind, options, ServiceProcess.Executable);
-    await (throughput?.RunAsync(site) ?? Task.CompletedTask);
-    await (latency?.RunAsync(site) ?? Task.CompletedTask);
-}
-
-await (size?.RunAsync() ?? Task.CompletedTask);
-if (command == "endurance")
-{
-    await EnduranceSection.RunAsync(options);
-}
-
-Report.Write(options);
-return Environment.ExitCode;
+static Func<Task> OnNewEnsemble(Func<ZooKeeperEnsemble, Task> section) =>
+    async () =>
+    {
+        await using ZooKeeperEnsemble ensemble = await Ensembles.StartAsync(Ensembles.LargeHeapGiB);
+        await section(ensemble);
+    };

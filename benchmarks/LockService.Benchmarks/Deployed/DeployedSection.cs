@@ -12,16 +12,15 @@ internal sealed class DeployedSection(BenchmarkOptions options)
 {
     private readonly IReadOnlyList<DeployedRow> _rows = options.Choose(DeployedRow.All, row => row.Key);
 
-    internal async Task RunAsync()
+    internal async Task RunAsync(ZooKeeperEnsemble ensemble)
     {
-        await using BackingStore store = await BackingStore.StartAsync(StoreKind.ZooKeeper, ServiceDeployment.ZooKeeperHeapGiB);
-        ZooKeeperServer leader = await store.Ensemble!.LeaderAsync();
-        using EtcdCluster cluster = await EtcdCluster.StartAsync(members: 3);
+        ZooKeeperServer leader = await ensemble.LeaderAsync();
+        using EtcdCluster cluster = await EtcdCluster.StartAsync();
         await using EtcdDeployment etcd = await EtcdDeployment.WithLeasePerClientAsync(cluster);
         await using EtcdDeployment etcdWithTtls = await EtcdDeployment.WithLeasePerLockAsync(cluster);
         await using PostgresDeployment postgres = await PostgresDeployment.StartAsync();
-        await using var service = new ServiceDeployment("LockService", leader.Port);
-        await using var other = new ServiceDeployment("Other version", leader.Port);
+        await using var service = new ServiceDeployment(Report.ThisBuild, leader.Port);
+        await using var other = new ServiceDeployment(Report.OtherBuild, leader.Port);
         await service.StartAsync(ServiceProcess.Executable, "/this");
         List<ServiceDeployment> services = [service];
         if (options.Against is { } executable)
@@ -32,21 +31,20 @@ internal sealed class DeployedSection(BenchmarkOptions options)
 
         foreach (ServiceDeployment version in services)
         {
-            await WarmUpAsync(version);
+            await WarmUpAsync(version, options.WarmUp / services.Count);
         }
 
-        string throughput = await MeasureRowsAsync([.. services, etcd, etcdWithTtls, postgres]);
-        string roundTrips = await CountRoundTripsAsync(services);
-        string setup = $"{Machine.Describe()}, ZooKeeper {await leader.VersionAsync()}";
-        string text = $"{throughput}\n{roundTrips}\nMeasured on {TimeProvider.System.GetUtcNow():yyyy-MM-dd} with {setup}.\n";
-        Console.WriteLine($"\n{text}");
-        if (options.Page is { } page)
+        Table throughput = await MeasureRowsAsync([.. services, etcd, etcdWithTtls, postgres]);
+        Table roundTrips = await CountRoundTripsAsync(services);
+        if (await ensemble.LeaderAsync() != leader)
         {
-            Report.ReplaceBlock(page, "deployed", text);
+            await Console.Error.WriteLineAsync("ZooKeeper changed its leader, so the links led to a follower. Run this section again.");
         }
+
+        Report.Write(options, "deployed", $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}", throughput, roundTrips);
     }
 
-    private static async Task<string> CountRoundTripsAsync(List<ServiceDeployment> services)
+    private static async Task<Table> CountRoundTripsAsync(List<ServiceDeployment> services)
     {
         (int, bool, string)[] cases = [(1, false, "one instance, no keys"), (1, true, "one instance"), (2, true, "two instances by turns")];
         List<string[]> lines = [];
@@ -56,11 +54,11 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             {
                 service.SendsKeys = sendsKeys;
                 IEnumerable<double> counts = await RoundTripCounts.MeasureAsync(service, instances);
-                lines.Add([$"{service.Name}, {title}", .. counts.Select(count => Tables.Number(count))]);
+                lines.Add([$"{service.Name}, {title}", .. counts.Select(Table.Number)]);
             }
         }
 
-        return Tables.Table(["Round trips to ZooKeeper", .. RoundTripCounts.Calls], lines);
+        return new Table(["Round trips to ZooKeeper", .. RoundTripCounts.Calls], lines);
     }
 
     /// <summary>Runs the workload until the time is over, and waits for the operations in flight.</summary>
@@ -127,26 +125,26 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             IEnumerable<double> perRound = rounds.Select(round =>
                 round.Operations.Count(operation => !operation.HasFailed && counts(operation)) / round.Seconds
             );
-            return Tables.Number(perRound.Order().ElementAt(rounds.Count / 2));
+            return Table.Number(perRound.Order().ElementAt(rounds.Count / 2));
         }
 
         static string P99(IEnumerable<Operation> operations)
         {
             double[] sorted = [.. operations.Select(operation => operation.Ms).Order()];
-            return Tables.Number(sorted[(int)(sorted.Length * 0.99)]);
+            return Table.Number(sorted[(int)(sorted.Length * 0.99)]);
         }
     }
 
-    /// <summary>Runs all workloads without a delay, so that the JIT compilers of all three instances see them often.</summary>
-    private async Task WarmUpAsync(ServiceDeployment service)
+    /// <summary>Runs all workloads without a delay, so that ZooKeeper's JIT compilers see them often.</summary>
+    private async Task WarmUpAsync(ServiceDeployment service, TimeSpan duration)
     {
         foreach (DeployedRow row in _rows)
         {
-            await RunRoundAsync(row with { RoundTripsMs = new double[row.RoundTripsMs.Length] }, service, options.WarmUp / _rows.Count);
+            await RunRoundAsync(row with { RoundTripsMs = new double[row.RoundTripsMs.Length] }, service, duration / _rows.Count);
         }
     }
 
-    private async Task<string> MeasureRowsAsync(Deployment[] systems)
+    private async Task<Table> MeasureRowsAsync(Deployment[] systems)
     {
         List<string[]> lines = [];
         foreach (DeployedRow row in _rows)
@@ -170,7 +168,7 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             Console.Error.WriteLine(string.Join(" | ", lines[^1]));
         }
 
-        return Tables.Table(["Per second", "Round trips of the zones (ms)", .. systems.Select(system => system.Name)], lines);
+        return new Table(["Per second", "Round trips of the zones (ms)", .. systems.Select(system => system.Name)], lines);
     }
 
     private sealed record Round(Operation[] Operations, double Seconds);

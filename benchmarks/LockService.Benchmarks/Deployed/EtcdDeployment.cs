@@ -27,7 +27,7 @@ internal sealed class EtcdDeployment : Deployment
     private readonly long[]? _leases;
 
     private EtcdDeployment(Uri leader, long[]? leases)
-        : base($"etcd {EtcdCluster.Version}, a lease for each {(leases is null ? "lock" : "client")}", leader.Port)
+        : base($"etcd, a lease for each {(leases is null ? "lock" : "client")}", leader.Port)
     {
         _leases = leases;
         _channels = [.. Links.Select(link => GrpcChannel.ForAddress($"http://127.0.0.1:{link.Port}"))];

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using LockService.Benchmarks.Servers;
 using LockService.Testing;
 
 namespace LockService.Benchmarks.Deployed;
@@ -7,9 +8,6 @@ namespace LockService.Benchmarks.Deployed;
 /// <summary>One instance of the service in each zone. A client is next to the instance that it calls.</summary>
 internal sealed class ServiceDeployment(string name, int leaderPort) : Deployment(name, leaderPort)
 {
-    /// <summary>Large enough for the quota on idempotency records to admit two minutes of requests at full speed.</summary>
-    internal const int ZooKeeperHeapGiB = 4;
-
     private readonly List<ServiceProcess> _instances = [];
     private readonly HttpClient _http = new();
 
@@ -23,7 +21,7 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
         string[] settings =
         [
             $"--LockService:Root={root}",
-            $"--LockService:ZooKeeperMegabytes={ZooKeeperHeapGiB * 1024}",
+            Ensembles.LargeHeapSetting,
             // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
             "--LockService:ZooKeeperFollowReconfiguration=false",
         ];

@@ -39,29 +39,31 @@ internal sealed class FailoverSection(BenchmarkOptions options)
 
     internal async Task RunAsync()
     {
-        await using BackingStore store = await BackingStore.StartAsync(StoreKind.ZooKeeper, heapGiB: 1);
-        string versions = $"The servers were ZooKeeper {await store.Ensemble!.Servers[0].VersionAsync()} and etcd {EtcdCluster.Version}.";
-        await using var cluster = new FailoverCluster(store.Ensemble);
+        await using ZooKeeperEnsemble ensemble = await Ensembles.StartAsync(heapGiB: 1);
+        string servers = $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}";
+        await using var cluster = new FailoverCluster(ensemble);
         await cluster.StartAsync();
         await using var peer = new LockServiceClient(new LockServiceOptions { Url = cluster.Healthy.Address });
         List<string[]> lines = [];
         foreach (Row row in _rows)
         {
-            await cluster.ResetAsync();
-            string[] cells =
-                row.Fault == Fault.Outages
-                    ? [await MeasureExpiryAsync(cluster, peer), "", "", "", ""]
-                    : await MeasureAsync(row, cluster, peer);
-            lines.Add([
-                row.Title,
-                .. cells,
-                row.Fault is Fault.FrozenServer or Fault.FrozenLeader ? await MeasureEtcdAsync(row.Fault) : "",
-            ]);
-            await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1]));
+            // The pause depends on where the fault falls between two heartbeats, and etcd's also on a random election timeout.
+            int trials = row.Fault == Fault.FrozenLeader ? options.Rounds : 1;
+            for (int trial = 1; trial <= trials; trial++)
+            {
+                await cluster.ResetAsync();
+                string[] cells =
+                    row.Fault == Fault.Outages
+                        ? [await MeasureExpiryAsync(cluster, peer), "", "", "", "", ""]
+                        : await MeasureAsync(row, cluster, peer);
+                string etcd = row.Fault is Fault.FrozenServer or Fault.FrozenLeader ? await MeasureEtcdAsync(row.Fault) : "";
+                lines.Add([trials == 1 ? row.Title : $"{row.Title}, trial {trial}", .. cells, etcd]);
+                await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1]));
+            }
         }
 
-        string table = Tables.Table(["Seconds", "Standby", "Consumer", "Watch", "Write pause", "Lease", "etcd's write pause"], lines);
-        Report.Write(options, "failover", $"{table}\n{versions}\n");
+        string[] head = ["Seconds", "Standby", "Consumer", "Watch", "Write pause", "Lease", "Failed requests", "etcd's write pause"];
+        Report.Write(options, "failover", servers, new Table(head, lines));
     }
 
     private static async Task<string[]> MeasureAsync(Row row, FailoverCluster cluster, LockServiceClient peer)
@@ -80,7 +82,29 @@ internal sealed class FailoverSection(BenchmarkOptions options)
             _ => [cluster.Victim.Address],
         };
         using var clock = new FaultClock(() => InjectAsync(row.Fault, cluster, network));
-        return await new FailoverClients(urls, peer, clock).MeasureAsync();
+        Task<string> failures = row.Fault == Fault.FrozenLeader ? CountFailuresAsync(cluster, clock) : Task.FromResult("");
+        return [.. await new FailoverClients(urls, peer, clock).MeasureAsync(), await failures];
+    }
+
+    /// <summary>The client library hides a failed request by retrying it, so these writers, four at each instance, use plain HTTP.</summary>
+    private static async Task<string> CountFailuresAsync(FailoverCluster cluster, FaultClock clock)
+    {
+        int failures = 0;
+        IEnumerable<ServiceProcess> writers = Enumerable.Repeat(cluster.Victim, 4).Concat(Enumerable.Repeat(cluster.Healthy, 4));
+        await Task.WhenAll(writers.Select((instance, i) => clock.LongestPauseAsync(() => IncrementAsync(instance, $"plain-{i}"))));
+        return $"{failures}";
+
+        async Task IncrementAsync(ServiceProcess instance, string counter)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/counters/{counter}/increment");
+            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid():N}");
+            using HttpResponseMessage response = await instance.Http.SendAsync(request, clock.Limit);
+            if (!response.IsSuccessStatusCode)
+            {
+                Interlocked.Increment(ref failures);
+                await Console.Error.WriteLineAsync($"{clock.Seconds:0.0} s after the fault: {await response.Content.ReadAsStringAsync()}");
+            }
+        }
     }
 
     private static Task InjectAsync(Fault fault, FailoverCluster cluster, Link network)
@@ -129,7 +153,7 @@ internal sealed class FailoverSection(BenchmarkOptions options)
     /// <summary>The writer begins at a follower, and moves to the next member after half a second without a response.</summary>
     private static async Task<string> MeasureEtcdAsync(Fault fault)
     {
-        using EtcdCluster etcd = await EtcdCluster.StartAsync(members: 3);
+        using EtcdCluster etcd = await EtcdCluster.StartAsync();
         Uri leader = await etcd.LeaderAsync();
         var members = new Queue<Uri>(etcd.Addresses.OrderBy(member => member == leader));
         using var clock = new FaultClock(() => etcd.FreezeAsync(fault == Fault.FrozenLeader ? leader : members.Peek()));

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace LockService.Benchmarks.Load;
 
 /// <summary>
@@ -12,26 +10,8 @@ internal abstract class Conversation
     /// <summary>The number of cycles that completed without an unexpected response.</summary>
     internal long Cycles { get; private set; }
 
-    /// <summary>The number of requests that have received a response.</summary>
-    internal long Requests { get; private set; }
-
-    /// <summary>The number of unexpected responses.</summary>
-    internal long Errors { get; private set; }
-
-    /// <summary>The status and body of the first unexpected response.</summary>
-    internal string? FirstError { get; private set; }
-
-    /// <summary>Whether the conversation is between cycles, so that it can stop without leaving a lock held.</summary>
-    internal bool IsBetweenCycles => _step == 0;
-
-    /// <summary>Whether the conversation has no work left. Only a conversation that fills a store ever finishes.</summary>
-    internal virtual bool IsFinished => false;
-
-    /// <summary>How long a client in a <see cref="Crowds.Crowd"/> pauses before its next request.</summary>
+    /// <summary>How long a client in a <see cref="Crowd"/> pauses before its next request.</summary>
     internal virtual TimeSpan Pause => TimeSpan.Zero;
-
-    /// <summary>Whether a client in a <see cref="Crowds.Crowd"/> opens a new connection for each request.</summary>
-    internal virtual bool Reconnects => false;
 
     /// <summary>Whether the requests are safe to retry without an idempotency key.</summary>
     internal virtual bool IsIdempotent => false;
@@ -42,32 +22,26 @@ internal abstract class Conversation
     internal ReadOnlyMemory<byte> NextRequest() => Request(_step);
 
     /// <summary>Processes the response to the last request. An unexpected response restarts the cycle.</summary>
-    internal void Take(HttpResponse response)
+    /// <returns>Whether the response was expected.</returns>
+    internal bool Take(HttpResponse response)
     {
-        Requests++;
-        if (MustRetry(response))
-        {
-            return;
-        }
-
         if (!IsExpected(_step, response))
         {
-            Errors++;
-            FirstError ??= $"{response.Status} {Encoding.UTF8.GetString(response.Body)}";
             _step = 0;
+            return false;
         }
-        else if (++_step == Steps)
+
+        if (++_step == Steps)
         {
             Cycles++;
             _step = 0;
         }
+
+        return true;
     }
 
     /// <summary>Returns the bytes of a step's request.</summary>
     protected abstract ReadOnlyMemory<byte> Request(int step);
-
-    /// <summary>Whether the response reports a failed compare-and-swap, which repeats the step and is not an error.</summary>
-    protected virtual bool MustRetry(HttpResponse response) => false;
 
     /// <summary>Checks a step's response, and saves the values that later steps need, such as a lease id.</summary>
     protected abstract bool IsExpected(int step, HttpResponse response);

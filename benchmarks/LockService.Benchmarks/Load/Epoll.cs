@@ -35,9 +35,7 @@ internal sealed partial class Epoll : IDisposable
     /// <returns>The number of readable sockets. Use <see cref="Number"/> to identify each one.</returns>
     internal int Wait(TimeSpan timeout)
     {
-        // epoll_pwait2 (Linux 5.11) takes a timespec. The milliseconds of epoll_wait are too coarse for a fixed arrival rate.
-        (long seconds, long ticks) = Math.DivRem(Math.Max(0, timeout.Ticks), TimeSpan.TicksPerSecond);
-        int count = Wait(_handle, _events, MaxEvents, [seconds, ticks * TimeSpan.NanosecondsPerTick], signalMask: 0);
+        int count = Wait(_handle, _events, MaxEvents, (int)Math.Ceiling(Math.Max(0, timeout.TotalMilliseconds)));
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Check(count);
     }
 
@@ -54,8 +52,8 @@ internal sealed partial class Epoll : IDisposable
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
     private static partial int Control(int handle, int operation, int socket, byte[] item);
 
-    [LibraryImport("libc", EntryPoint = "epoll_pwait2", SetLastError = true)]
-    private static partial int Wait(int handle, byte[] events, int maxEvents, ReadOnlySpan<long> timeout, nint signalMask);
+    [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static partial int Wait(int handle, byte[] events, int maxEvents, int timeoutMs);
 
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int handle);

@@ -10,9 +10,9 @@ internal sealed class HttpConnection : IDisposable
     private byte[] _buffer = new byte[2 * 1024];
     private int _received;
 
-    internal HttpConnection(IPEndPoint server, bool waitsForHandshake = true)
+    internal HttpConnection(IPEndPoint server)
     {
-        _socket.Blocking = waitsForHandshake;
+        _socket.Blocking = false;
         try
         {
             _socket.Connect(server);
@@ -21,22 +21,12 @@ internal sealed class HttpConnection : IDisposable
         {
             // The handshake continues. TrySend fails until it is complete.
         }
-
-        _socket.Blocking = false;
     }
 
     internal void WatchWith(Epoll epoll, int number) => epoll.Watch(_socket, number);
 
     /// <summary>Sends a request, which must be small enough to fit in the socket's send buffer.</summary>
-    internal void Send(ReadOnlyMemory<byte> request)
-    {
-        if (_socket.Send(request.Span, SocketFlags.None, out SocketError error) != request.Length)
-        {
-            throw new InvalidOperationException($"Could not send the request: {error}.");
-        }
-    }
-
-    /// <summary>Like <see cref="Send"/>, but returns false if the socket is not connected.</summary>
+    /// <returns>False if the socket is not connected.</returns>
     internal bool TrySend(ReadOnlyMemory<byte> request) => _socket.Send(request.Span, SocketFlags.None, out _) == request.Length;
 
     /// <summary>Reads the available bytes. The parsed response is valid until the next call.</summary>

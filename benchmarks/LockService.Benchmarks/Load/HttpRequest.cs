@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Globalization;
 using System.Text;
 
 namespace LockService.Benchmarks.Load;
@@ -23,25 +22,7 @@ internal sealed class HttpRequest
     }
 
     /// <summary>Encodes a POST request with a constant body.</summary>
-    internal static ReadOnlyMemory<byte> Fixed(string path, string body) =>
-        body.Length > 0
-            ? new HttpRequest(path, body, "").With([])
-            : Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
-
-    /// <summary>Encodes a PUT request with a constant JSON body.</summary>
-    internal static ReadOnlyMemory<byte> Put(string path, string json) =>
-        Encoding.UTF8.GetBytes(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"PUT {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {Encoding.UTF8.GetByteCount(json)}\r\n\r\n{json}"
-            )
-        );
-
-    /// <summary>Encodes a GET request.</summary>
-    /// <param name="path">The request path.</param>
-    /// <param name="headers">Additional header lines, each terminated by CRLF.</param>
-    internal static ReadOnlyMemory<byte> Get(string path, string headers = "") =>
-        Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n");
+    internal static ReadOnlyMemory<byte> Fixed(string path, string body) => new HttpRequest(path, body, "").With([]);
 
     /// <summary>Encodes the request with the given variable part. The next call overwrites the returned memory.</summary>
     internal ReadOnlyMemory<byte> With(ReadOnlySpan<byte> middle)

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>A minimal HTTP/1.1 response parser. Input that does not start with "H" is parsed as a single-line Redis reply.</summary>
+/// <summary>A minimal HTTP/1.1 response parser.</summary>
 internal readonly ref struct HttpResponse
 {
     private const int StatusOffset = 9;
@@ -26,13 +26,6 @@ internal readonly ref struct HttpResponse
     internal static bool TryRead(Span<byte> received, out HttpResponse response)
     {
         response = default;
-        if (received is [not (byte)'H', ..])
-        {
-            int end = received.IndexOf("\r\n"u8);
-            response = end < 0 ? default : new HttpResponse(received[0] == '-' ? 500 : 200, received[..end], end + 2);
-            return end >= 0;
-        }
-
         int headLength = received.IndexOf("\r\n\r\n"u8);
         if (headLength < 0)
         {

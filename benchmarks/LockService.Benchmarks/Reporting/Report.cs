@@ -1,64 +1,34 @@
-using LockService.Benchmarks.Sections;
-
 namespace LockService.Benchmarks.Reporting;
 
-/// <summary>Prints the saved results as Markdown, and writes them with their charts into the benchmark page.</summary>
+/// <summary>Prints a section's results as Markdown, and writes them into the benchmark page.</summary>
 internal static class Report
 {
-    internal static void Write(BenchmarkOptions options)
-    {
-        Write(options, "throughput", ThroughputSection.FileFor(options).Load(), Tables.Throughput, Charts.Throughput);
-        if (options.Against is null)
-        {
-            Write(options, "latency", LatencySection.FileFor(options).Load(), Tables.Latency, Charts.Latency);
-            Write(options, "size", SizeSection.FileFor(options).Load(), Tables.Size, Charts.Size);
-            Write(options, "endurance", EnduranceSection.FileFor(options).Load(), Tables.Endurance, Charts.Endurance);
-        }
-    }
+    /// <summary>The name in tables of the build under test.</summary>
+    internal const string ThisBuild = "LockService";
 
-    /// <summary>Prints a section that has no chart and no saved results, and writes it into the page.</summary>
-    internal static void Write(BenchmarkOptions options, string section, string tables)
+    /// <summary>The name in tables of the build that <c>--against</c> names. The page describes one build, so it omits this one.</summary>
+    internal const string OtherBuild = "Other build";
+
+    /// <param name="options">The command-line options.</param>
+    /// <param name="section">The name in the page's markers.</param>
+    /// <param name="servers">The names and versions of the servers.</param>
+    /// <param name="tables">The results.</param>
+    internal static void Write(BenchmarkOptions options, string section, string servers, params Table[] tables)
     {
-        string text = $"{tables}\nMeasured on {TimeProvider.System.GetUtcNow():yyyy-MM-dd} with {Machine.Describe()}.\n";
-        Console.WriteLine($"\n{text}");
+        double gibibytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1024.0 * 1024 * 1024);
+        string machine = $"{Environment.ProcessorCount} cores, {gibibytes:F0} GiB of memory";
+        string setup = $"Measured on {TimeProvider.System.GetUtcNow():yyyy-MM-dd} with {machine}, {servers}.\n";
+        Console.WriteLine($"\n{Text(tables)}");
         if (options.Page is { } page)
         {
-            ReplaceBlock(page, section, text);
-        }
-    }
-
-    private static void Write<T>(
-        BenchmarkOptions options,
-        string section,
-        SectionResults<T>? results,
-        Func<List<T>, string> table,
-        Func<List<T>, Chart> chart
-    )
-    {
-        if (results is not { Rows.Count: > 0 })
-        {
-            return;
+            ReplaceBlock(page, section, Text(tables.Select(table => table.Without(OtherBuild))));
         }
 
-        string failures = string.Concat(results.Failures.Select(failure => $"- Not measured: {failure}\n"));
-        string setup = string.Join(", ", results.Versions.Prepend(results.Machine));
-        string text = $"{table(results.Rows)}\nMeasured on {results.StartedAt:yyyy-MM-dd} with {setup}.\n";
-        text += failures.Length > 0 ? "\n" + failures : "";
-        Console.WriteLine($"\n{text}");
-        if (options.Page is not { } page)
-        {
-            return;
-        }
-
-        // The charts of benchmarks.md go into the folder benchmarks/ beside it.
-        string folder = Directory.CreateDirectory(Path.ChangeExtension(page, extension: null)).Name;
-        Chart picture = chart(results.Rows);
-        File.WriteAllText(Path.Combine(Path.GetDirectoryName(page)!, folder, $"{section}.svg"), picture.ToSvg());
-        ReplaceBlock(page, section, $"![{picture.Description}]({folder}/{section}.svg)\n\n{text}");
+        string Text(IEnumerable<Table> shown) => string.Join('\n', shown.Select(table => table.ToMarkdown()).Append(setup));
     }
 
     /// <summary>Replaces the text between a section's markers in a page.</summary>
-    internal static void ReplaceBlock(string page, string section, string block)
+    private static void ReplaceBlock(string page, string section, string block)
     {
         (string begin, string end) = ($"<!-- generated: {section} -->\n", $"<!-- end of {section} -->");
         string text = File.ReadAllText(page).ReplaceLineEndings("\n");

@@ -1,27 +1,26 @@
+using System.Globalization;
 using System.Net.Http.Json;
-using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Testing;
 
 namespace LockService.Benchmarks.Servers;
 
-/// <summary>An etcd cluster with the default settings. Clients connect to the leader, which is the fastest choice.</summary>
+/// <summary>Three members of the etcd on the <c>PATH</c>, with the default settings.</summary>
 internal sealed class EtcdCluster : IDisposable
 {
     private readonly List<(WatchedProcess Process, Uri Address)> _members = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(10) };
 
-    internal static string Version => WatchedProcess.VersionOf("etcd", "--version");
-
-    internal IReadOnlyList<int> ProcessIds => [.. _members.Select(member => member.Process.Id)];
+    /// <summary>The name and version for the report.</summary>
+    internal static string Description => $"etcd {WatchedProcess.VersionOf("etcd", "--version")}";
 
     internal IEnumerable<Uri> Addresses => _members.Select(member => member.Address);
 
-    internal static async Task<EtcdCluster> StartAsync(int members)
+    internal static async Task<EtcdCluster> StartAsync()
     {
         var etcd = new EtcdCluster();
-        string[] peers = [.. Enumerable.Range(0, members).Select(_ => $"http://127.0.0.1:{FreePort.Next()}")];
-        for (int i = 0; i < members; i++)
+        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePort.Next()}")];
+        for (int i = 0; i < peers.Length; i++)
         {
             string clients = $"http://127.0.0.1:{FreePort.Next()}";
             WatchedProcess process = await WatchedProcess.StartAsync(
@@ -40,9 +39,6 @@ internal sealed class EtcdCluster : IDisposable
         return etcd;
     }
 
-    /// <summary>Encodes a key or value for etcd's JSON gateway.</summary>
-    internal static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
-
     /// <summary>Waits until there is a leader, and returns its address.</summary>
     internal async Task<Uri> LeaderAsync()
     {
@@ -51,9 +47,16 @@ internal sealed class EtcdCluster : IDisposable
         return leader!;
     }
 
-    /// <summary>Grants a lease and returns its id.</summary>
-    internal async Task<string> GrantLeaseAsync(Uri member, int seconds = 3600) =>
-        (string)(await PostAsync(member, "lease/grant", $$"""{"TTL":"{{seconds}}"}"""))["ID"]!;
+    /// <summary>Returns the leader's Raft term, which every election increments.</summary>
+    internal async Task<long> TermAsync()
+    {
+        JsonNode status = await PostAsync(await LeaderAsync(), "maintenance/status", "{}");
+        return long.Parse((string)status["raftTerm"]!, CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Grants a lease of an hour and returns its id.</summary>
+    internal async Task<string> GrantLeaseAsync(Uri member) =>
+        (string)(await PostAsync(member, "lease/grant", """{"TTL":"3600"}"""))["ID"]!;
 
     /// <summary>Suspends a member with SIGSTOP.</summary>
     internal Task FreezeAsync(Uri address) =>

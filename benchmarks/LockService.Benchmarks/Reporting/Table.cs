@@ -1,0 +1,29 @@
+namespace LockService.Benchmarks.Reporting;
+
+/// <summary>A table of results. The first column describes the rows, and the others hold figures.</summary>
+internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
+{
+    /// <summary>Formats a figure with a precision that suits its size.</summary>
+    internal static string Number(double value) =>
+        value switch
+        {
+            < 1 and > 0 => $"{value:0.0#}",
+            < 10 => $"{value:0.0}",
+            _ => $"{value:N0}",
+        };
+
+    /// <summary>Removes a system's column, and the rows whose titles begin with its name.</summary>
+    internal Table Without(string system)
+    {
+        string[] Keep(string[] cells) => [.. cells.Where((_, column) => Head[column] != system)];
+
+        return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(system, StringComparison.Ordinal)).Select(Keep)]);
+    }
+
+    internal string ToMarkdown()
+    {
+        static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |\n";
+
+        return $"{Line(Head)}|---|{string.Concat(Enumerable.Repeat("--:|", Head.Length - 1))}\n{string.Concat(Rows.Select(Line))}";
+    }
+}

@@ -1,0 +1,145 @@
+using LockService.Benchmarks.Load;
+using LockService.Benchmarks.Observers;
+using LockService.Benchmarks.Reporting;
+using LockService.Benchmarks.Servers;
+using LockService.Testing;
+
+namespace LockService.Benchmarks.Startup;
+
+/// <summary>
+/// Measures how soon new instances reach full speed on a warm ensemble, how much CPU time and memory they use, and how one copes with a
+/// low CPU limit. The builds alternate in every round.
+/// </summary>
+internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble ensemble)
+{
+    private const int Clients = 64;
+    private const int ThrottledWorkers = 2000;
+    private const int ThrottledHolders = 50;
+
+    private static readonly TimeSpan s_firstSeconds = TimeSpan.FromSeconds(6);
+
+    private readonly TimeSpan _loadTime = options.LoadTime ?? TimeSpan.FromMinutes(1);
+
+    /// <summary>The length of the measurements at full speed and at rest: 10 s by default.</summary>
+    private TimeSpan Window => _loadTime / 6;
+
+    internal async Task RunAsync(TimeSpan warmUp)
+    {
+        Build[] builds = [.. options.Builds.Select(build => new Build(build.Name, build.Executable))];
+        await WarmUpAsync(warmUp);
+        for (int round = 1; round <= options.Rounds; round++)
+        {
+            foreach (Build build in builds)
+            {
+                await MeasureRoundAsync(build, isLast: round == options.Rounds);
+            }
+        }
+
+        await Task.WhenAll(builds.Select(MeasureIdleAsync));
+        foreach (Build build in builds)
+        {
+            await MeasureThrottledAsync(build);
+        }
+
+        Table start = Tabulate("Two new instances", builds, build => build.Start);
+        Table throttled = Tabulate("One new instance with a quarter of a CPU", builds, build => build.Throttled);
+        Report.Write(options, "startup", await ensemble.DescribeAsync(), start, throttled);
+    }
+
+    /// <summary>Gives each build a column. A row that was measured in several rounds shows the figure of each.</summary>
+    private static Table Tabulate(string title, Build[] builds, Func<Build, List<Figure>> figuresOf)
+    {
+        string Cell(Build build, string row) =>
+            string.Join(" / ", figuresOf(build).Where(figure => figure.Row == row).Select(figure => figure.Value));
+
+        IEnumerable<string> rows = figuresOf(builds[0]).Select(figure => figure.Row).Distinct();
+        return new Table(
+            [title, .. builds.Select(build => build.Name)],
+            [.. rows.Select(string[] (row) => [row, .. builds.Select(build => Cell(build, row))])]
+        );
+    }
+
+    private static Crowd NewCrowd(Instances instances, int clients)
+    {
+        var crowd = new Crowd(instances.Addresses);
+        crowd.Add(LockCycle.OnOwnLocks(clients));
+        return crowd;
+    }
+
+    private static string Rate(CrowdFigures figures)
+    {
+        long failed = figures.Rejections + figures.Failures;
+        return Table.Number(figures.PerSecond) + (failed > 0 ? $" ({failed:N0} failed)" : "");
+    }
+
+    private async Task WarmUpAsync(TimeSpan duration)
+    {
+        await using Instances instances = await Instances.StartAsync(ensemble, ServiceProcess.Executable, count: 2);
+        using Crowd crowd = NewCrowd(instances, Clients);
+        await crowd.RunAsync(duration);
+    }
+
+    /// <summary>Only the last round continues to full speed, because that takes a minute.</summary>
+    private async Task MeasureRoundAsync(Build build, bool isLast)
+    {
+        long start = TimeProvider.System.GetTimestamp();
+        await using Instances instances = await Instances.StartAsync(ensemble, build.Executable, count: 2);
+        build.Start.Add(new("Time until both are ready (s)", $"{TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0}"));
+        using Crowd crowd = NewCrowd(instances, Clients);
+        build.Start.Add(
+            new($"Lock cycles per second in the first {s_firstSeconds.TotalSeconds} s", Rate(await crowd.RunAsync(s_firstSeconds)))
+        );
+        if (!isLast)
+        {
+            return;
+        }
+
+        await crowd.RunAsync(_loadTime - s_firstSeconds);
+        TimeSpan cpuBefore = instances.CpuTime();
+        CrowdFigures fullSpeed = await crowd.RunAsync(Window);
+        TimeSpan cpu = instances.CpuTime() - cpuBefore;
+        build.Start.Add(new($"The same after {_loadTime.TotalSeconds} s", Rate(fullSpeed)));
+        build.Start.Add(new("CPU time of an instance per lock cycle (ms)", Table.Number(cpu.TotalMilliseconds / fullSpeed.Cycles)));
+        build.Start.Add(new("Resident memory of an instance under load (MiB)", Table.Number(instances.ResidentMiB())));
+    }
+
+    private async Task MeasureIdleAsync(Build build)
+    {
+        await using Instances instances = await Instances.StartAsync(ensemble, build.Executable, count: 2);
+
+        // Let the work of starting end first.
+        await Task.Delay(Window / 2, TimeProvider.System);
+        TimeSpan cpuBefore = instances.CpuTime();
+        await Task.Delay(Window, TimeProvider.System);
+        double percent = 100 * ((instances.CpuTime() - cpuBefore) / Window) / instances.Addresses.Count;
+        build.Start.Add(new("Resident memory of an idle instance (MiB)", Table.Number(instances.ResidentMiB())));
+        build.Start.Add(new("CPU use of an idle instance (% of a core)", Table.Number(percent)));
+    }
+
+    private async Task MeasureThrottledAsync(Build build)
+    {
+        using var quota = new CpuQuota(cpus: 0.25);
+        await using Instances instance = await Instances.StartAsync(ensemble, build.Executable, count: 1, quota.Wrapper);
+        using Crowd crowd = NewCrowd(instance, ThrottledWorkers);
+        using Observer observer = await Observer.StartAsync(new(instance.Addresses, IsEtcd: false, ThrottledHolders, Probe.Liveness));
+        CrowdFigures load = await crowd.RunAsync(_loadTime);
+        Observations seen = await observer.StopAsync(crowd);
+        build.Throttled.AddRange([
+            new($"Lock cycles of {ThrottledWorkers:N0} workers in {_loadTime.TotalSeconds} s", $"{load.Cycles:N0}"),
+            new($"Leases lost, of {ThrottledHolders}", $"{seen.LostLeases}"),
+            new("Slowest renewal (s)", Table.Number(seen.SlowestRenewal.TotalSeconds)),
+            new("Failed liveness probes", $"{seen.FailedProbes} of {seen.Probes}"),
+            new("Kills by the liveness probe", $"{seen.ThresholdsReached}"),
+        ]);
+    }
+
+    /// <summary>A build, and its figures for the two tables.</summary>
+    private sealed record Build(string Name, string Executable)
+    {
+        internal List<Figure> Start { get; } = [];
+
+        internal List<Figure> Throttled { get; } = [];
+    }
+
+    private sealed record Figure(string Row, string Value);
+}
