@@ -10,13 +10,13 @@ namespace LockService.Api.Tests;
 /// <param name="always">Headers to add to every request.</param>
 internal sealed class Caller(HttpClient http, params (string Name, string Value)[] always)
 {
-    internal Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) =>
+    internal Task<Response> GetAsync(string path, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Get, path, null, headers);
 
-    internal Task<Answer> PostAsync(string path, string? json = null, params (string Name, string Value)[] headers) =>
+    internal Task<Response> PostAsync(string path, string? json = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Post, path, json, headers);
 
-    internal async Task<Answer> SendAsync(HttpMethod method, string path, string? json, params (string Name, string Value)[] headers)
+    internal async Task<Response> SendAsync(HttpMethod method, string path, string? json, params (string Name, string Value)[] headers)
     {
         using var request = new HttpRequestMessage(method, Literal(path))
         {
@@ -48,7 +48,7 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
         // Return after the headers, because an event stream never ends.
         using HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         bool isStream = response.Content.Headers.ContentType?.MediaType == "text/event-stream";
-        return new Answer(
+        return new Response(
             response.StatusCode,
             isStream ? "" : await ReadBodyAsync(response),
             response
@@ -80,7 +80,7 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
 }
 
 /// <summary>An HTTP response.</summary>
-internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDictionary<string, string> Headers)
+internal sealed record Response(HttpStatusCode Status, string Body, IReadOnlyDictionary<string, string> Headers)
 {
     internal JsonObject Json => JsonNode.Parse(Body)!.AsObject();
 
@@ -90,7 +90,7 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
 
     public override string ToString() => $"{(int)Status} {Body}";
 
-    internal Answer Expect(int status)
+    internal Response Expect(int status)
     {
         if ((int)Status != status)
         {
@@ -101,7 +101,7 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
     }
 
     /// <summary>Asserts the status, the code and the fields that all problem responses have.</summary>
-    internal Answer ExpectProblem(int status, string code)
+    internal Response ExpectProblem(int status, string code)
     {
         Expect(status);
         Assert.Equal("application/problem+json", Headers["Content-Type"]);

@@ -97,9 +97,9 @@ public abstract class InProcessClusterTests(int instances, params string[] setti
 internal static class ServiceCalls
 {
     /// <summary>Posts an object as JSON and reads the response.</summary>
-    internal static Task<Answer> PostAsync(this TestService service, string path, object body) =>
+    internal static Task<Response> PostAsync(this TestService service, string path, object body) =>
         new Caller(service.Http).PostAsync(path, JsonSerializer.Serialize(body));
 
     /// <summary>Sends a GET request and reads the response.</summary>
-    internal static Task<Answer> GetAsync(this TestService service, string path) => new Caller(service.Http).GetAsync(path);
+    internal static Task<Response> GetAsync(this TestService service, string path) => new Caller(service.Http).GetAsync(path);
 }

@@ -13,22 +13,22 @@ internal static class RawRequest
         await socket.ConnectAsync(address.Host, address.Port);
         NetworkStream stream = socket.GetStream();
         await stream.WriteAsync(Encoding.UTF8.GetBytes(request));
-        var answer = new StringBuilder();
+        var response = new StringBuilder();
         byte[] buffer = new byte[64 * 1024];
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20), TimeProvider.System);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20), TimeProvider.System);
         try
         {
             int count;
-            while ((count = await stream.ReadAsync(buffer, patience.Token)) > 0)
+            while ((count = await stream.ReadAsync(buffer, timeout.Token)) > 0)
             {
-                answer.Append(Encoding.UTF8.GetString(buffer, 0, count));
+                response.Append(Encoding.UTF8.GetString(buffer, 0, count));
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            answer.Append($"\n({e.GetType().Name})");
+            response.Append($"\n({e.GetType().Name})");
         }
 
-        return answer.ToString();
+        return response.ToString();
     }
 }

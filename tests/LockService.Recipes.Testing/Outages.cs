@@ -11,7 +11,7 @@ internal static class Outages
     /// call and returns its exception.
     /// </summary>
     internal static async Task AtEveryMomentAsync(
-        VirtualSite site,
+        VirtualCluster cluster,
         VirtualNetwork network,
         Func<string, Func<Func<Task>, Task<Exception?>>, Task> test
     )
@@ -19,7 +19,7 @@ internal static class Outages
         // Timers have a resolution of one millisecond. Add latency, so that the steps of a call are far enough apart for an outage to begin
         // between any two of them.
         network.Latency = TimeSpan.FromMilliseconds(2);
-        await site.PassAsync(TimeSpan.FromSeconds(5));
+        await cluster.PassAsync(TimeSpan.FromSeconds(5));
         for (int ms = 1; ms < 50; ms += 2)
         {
             // Warm up, because the first call after an outage takes extra steps.
@@ -27,10 +27,10 @@ internal static class Outages
             await test($"at-{ms}", async call =>
             {
                 Task<Exception?> failure = Record.ExceptionAsync(call).AsTask();
-                await site.PassAsync(TimeSpan.FromMilliseconds(ms));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(ms));
                 network.Refuse(TimeSpan.FromSeconds(4));
                 network.Cut();
-                await site.PassAsync(TimeSpan.FromSeconds(20));
+                await cluster.PassAsync(TimeSpan.FromSeconds(20));
                 return await failure;
             });
         }

@@ -10,9 +10,9 @@ internal static class Punctuality
     private static readonly TimeSpan s_notice = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Asserts that the elapsed virtual time equals the expected time, within the tolerance.</summary>
-    /// <param name="site">The simulated site.</param>
+    /// <param name="cluster">The simulated cluster.</param>
     /// <param name="since">The start time.</param>
     /// <param name="time">The expected duration.</param>
-    internal static void AssertTook(this VirtualSite site, TimeSpan since, TimeSpan time) =>
-        Assert.InRange(site.Now - since, time, time + s_notice);
+    internal static void AssertTook(this VirtualCluster cluster, TimeSpan since, TimeSpan time) =>
+        Assert.InRange(cluster.Now - since, time, time + s_notice);
 }

@@ -17,9 +17,9 @@ public sealed class CallRoundTripTests
 
     [Fact]
     public Task Each_call_takes_one_round_trip_at_an_instance_that_knows_the_resource() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Assert.Equal("acquire 1, renew 1, release 1, increment 1, enqueue 1, dequeue 1, ack 1", await CountAsync(site));
+            Assert.Equal("acquire 1, renew 1, release 1, increment 1, enqueue 1, dequeue 1, ack 1", await CountAsync(cluster));
         });
 
     [Theory]
@@ -27,16 +27,16 @@ public sealed class CallRoundTripTests
     [InlineData("enqueue")]
     [InlineData("renew")]
     public Task Call_takes_two_round_trips_if_another_instance_wrote_last(string call) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
+            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", s_waiting, default));
             var counts = new List<int>();
             for (int i = 0; i < 21; i++)
             {
                 Coordination instance = instances[i % 2];
                 KeyedRequest key = TestKeys.Request($"key-{i}");
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 Task calling = call switch
                 {
                     "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default),
@@ -44,7 +44,7 @@ public sealed class CallRoundTripTests
                     _ => instance.Locks.RenewAsync("l", grant.LeaseId, null, default),
                 };
                 await calling;
-                counts.Add(RoundTripsSince(site, began));
+                counts.Add(RoundTripsSince(cluster, began));
             }
 
             Assert.Equal(2, Median(counts));
@@ -52,20 +52,20 @@ public sealed class CallRoundTripTests
 
     [Fact]
     public Task Acquire_and_release_at_different_instances_take_two_round_trips_each() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
+            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             List<int> acquires = [];
             List<int> releases = [];
             for (int i = 0; i < 21; i++)
             {
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 AcquireOptions options = s_waiting with { Key = TestKeys.Request($"acquire-{i}") };
                 LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", options, default));
-                acquires.Add(RoundTripsSince(site, began));
-                began = site.Now;
+                acquires.Add(RoundTripsSince(cluster, began));
+                began = cluster.Now;
                 Assert.True(await instances[1].Locks.ReleaseAsync("l", grant.LeaseId));
-                releases.Add(RoundTripsSince(site, began));
+                releases.Add(RoundTripsSince(cluster, began));
             }
 
             Assert.Equal((2, 2), (Median(acquires), Median(releases)));
@@ -74,18 +74,18 @@ public sealed class CallRoundTripTests
     /// <summary>The round trip is longer than the time for which an acquire waits for a release at its own instance.</summary>
     [Fact]
     public Task Acquire_does_not_write_from_a_cached_holder_that_has_released_elsewhere() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int slowdown = 4;
-            Coordination[] instances = site.StartDistant(2, slowdown * RoundTripMs / 2);
+            Coordination[] instances = cluster.StartDistant(2, slowdown * RoundTripMs / 2);
             var counts = new List<int>();
             for (int i = 0; i < 5; i++)
             {
                 LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
                 Assert.True(await instances[1].Locks.ReleaseAsync($"l-{i}", grant.LeaseId));
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
-                counts.Add(RoundTripsSince(site, began) / slowdown);
+                counts.Add(RoundTripsSince(cluster, began) / slowdown);
             }
 
             Assert.Equal(2, Median(counts));
@@ -96,10 +96,10 @@ public sealed class CallRoundTripTests
     [InlineData(1, 1.2)]
     [InlineData(3, 2.5)]
     public Task Handovers_of_a_busy_lock_take_few_round_trips(int count, double maxRoundTrips) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(count, 2);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Coordination[] instances = cluster.StartDistant(count, 2);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             var grants = new List<TimeSpan>();
             int keys = 0;
             await Task.WhenAll(
@@ -113,7 +113,7 @@ public sealed class CallRoundTripTests
                             LeaseGrant grant = await TestInstances.GrantedAsync(
                                 instances[client % count].Locks.AcquireAsync("l", options, default)
                             );
-                            grants.Add(site.Now);
+                            grants.Add(cluster.Now);
                             await instances[client % count].Locks.ReleaseAsync("l", grant.LeaseId);
                         }
                     })
@@ -126,10 +126,10 @@ public sealed class CallRoundTripTests
     [InlineData(1)]
     [InlineData(50)]
     public Task Client_that_replays_keys_in_a_loop_soon_causes_no_failed_writes(int keys) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination first = site.StartWithoutSweeps();
-            await using Coordination second = site.StartWithoutSweeps();
+            await using Coordination first = cluster.StartWithoutSweeps();
+            await using Coordination second = cluster.StartWithoutSweeps();
             for (int i = 0; i < keys; i++)
             {
                 await IncrementAsync(first, i);
@@ -141,13 +141,13 @@ public sealed class CallRoundTripTests
             }
 
             // A failed write takes a zxid too.
-            long before = (await site.Observer.SetDataAsync("/lockservice/idempotency", default, -1)).ModifiedZxid;
+            long before = (await cluster.Observer.SetDataAsync("/lockservice/idempotency", default, -1)).ModifiedZxid;
             for (int i = 5; i < 100; i++)
             {
                 Assert.Equal((i % keys) + 1, (await IncrementAsync(second, i % keys)).Value);
             }
 
-            Assert.Equal(before + 1, (await site.Observer.SetDataAsync("/lockservice/idempotency", default, -1)).ModifiedZxid);
+            Assert.Equal(before + 1, (await cluster.Observer.SetDataAsync("/lockservice/idempotency", default, -1)).ModifiedZxid);
 
             static Task<IncrementResult> IncrementAsync(Coordination instance, int key) =>
                 instance.Counters.IncrementAsync("c", new IncrementOptions { Key = TestKeys.Request($"{key}") }, default);
@@ -155,9 +155,9 @@ public sealed class CallRoundTripTests
 
     [Fact]
     public Task Retry_of_a_waiting_dequeue_at_another_instance_returns_its_messages_without_waiting() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
+            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             await instances[0].Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
             TimeSpan minute = TimeSpan.FromMinutes(1);
 
@@ -166,21 +166,22 @@ public sealed class CallRoundTripTests
                 Assert.Single(await instance.Queues.DequeueAsync("q", 1, minute, minute, TestKeys.Request("k"), default));
             }
 
-            Assert.InRange(site.Now, TimeSpan.Zero, TimeSpan.FromSeconds(5));
+            Assert.InRange(cluster.Now, TimeSpan.Zero, TimeSpan.FromSeconds(5));
         });
 
-    private static int RoundTripsSince(VirtualSite site, TimeSpan began) => (int)((site.Now - began).TotalMilliseconds / RoundTripMs);
+    private static int RoundTripsSince(VirtualCluster cluster, TimeSpan began) =>
+        (int)((cluster.Now - began).TotalMilliseconds / RoundTripMs);
 
     private static int Median(List<int> counts) => counts.Order().ElementAt(counts.Count / 2);
 
     /// <returns>The median number of round trips of each call. About once a second, a call takes one more to refresh the quotas.</returns>
-    private static async Task<string> CountAsync(VirtualSite site)
+    private static async Task<string> CountAsync(VirtualCluster cluster)
     {
-        Coordination distant = site.StartDistant(1, RoundTripMs / 2)[0];
+        Coordination distant = cluster.StartDistant(1, RoundTripMs / 2)[0];
         var counts = new List<(string Call, int RoundTrips)>();
         int calls = 0;
         TimeSpan minute = TimeSpan.FromMinutes(1);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
         for (int round = 0; round < 20; round++)
         {
             AcquireResult acquired = await MeasureAsync("acquire", (instance, key) => instance.Locks.AcquireAsync(
@@ -215,11 +216,11 @@ public sealed class CallRoundTripTests
 
         async Task<T> MeasureAsync<T>(string name, Func<Coordination, KeyedRequest, Task<T>> call)
         {
-            TimeSpan began = site.Now;
+            TimeSpan began = cluster.Now;
             calls++;
             T result = await call(distant, TestKeys.Request($"key-{calls}"));
-            counts.Add((name, RoundTripsSince(site, began)));
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            counts.Add((name, RoundTripsSince(cluster, began)));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             return result;
         }
     }

@@ -18,11 +18,11 @@ public sealed class DistantEnsembleTests
     public Task Locks_are_passed_between_instances_in_parallel_for_30_seconds() => PassLocksAsync(seconds: 30);
 
     private static Task PassLocksAsync(int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int locks = 64;
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            LockRecipe[] instances = [.. site.StartDistant(2, latencyMs: 10).Select(instance => instance.Locks)];
+            LockRecipe[] instances = [.. cluster.StartDistant(2, latencyMs: 10).Select(instance => instance.Locks)];
             int passed = 0;
 
             await Task.WhenAll(
@@ -31,7 +31,7 @@ public sealed class DistantEnsembleTests
                     .Select(async caller =>
                     {
                         (LockRecipe instance, string name) = (instances[caller % 2], $"lock-{caller / 2}");
-                        while (site.Now < end)
+                        while (cluster.Now < end)
                         {
                             LeaseGrant grant = await TestInstances.GrantedAsync(
                                 instance.AcquireAsync(
@@ -57,11 +57,11 @@ public sealed class DistantEnsembleTests
     public Task No_increment_of_many_hot_counters_is_rejected_in_20_seconds() => IncrementHotCountersAsync(seconds: 20);
 
     private static Task IncrementHotCountersAsync(int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int counters = 64;
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = site.StartDistant(2, latencyMs: 10);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 10);
             int changes = 0;
 
             // A starved increment would throw at its deadline.
@@ -70,7 +70,7 @@ public sealed class DistantEnsembleTests
                     .Range(0, 4 * counters)
                     .Select(async caller =>
                     {
-                        for (; site.Now < end; changes++)
+                        for (; cluster.Now < end; changes++)
                         {
                             await instances[caller % 2]
                                 .Counters.IncrementAsync($"counter-{caller / 2 % counters}", new IncrementOptions(), default);
@@ -89,17 +89,17 @@ public sealed class DistantEnsembleTests
     public Task Leases_expire_in_time_during_40_seconds_of_write_conflicts() => ExpireLeasesAsync(seconds: 40);
 
     private static Task ExpireLeasesAsync(int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int counters = 8;
             var ttl = TimeSpan.FromSeconds(1);
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = site.StartDistant(3, latencyMs: 10);
+            Coordination[] instances = cluster.StartDistant(3, latencyMs: 10);
             var granted = new List<TimeSpan>();
 
             async Task CountAsync(int caller)
             {
-                while (site.Now < end)
+                while (cluster.Now < end)
                 {
                     await instances[caller % 3].Counters.IncrementAsync($"counter-{caller / 3}", new IncrementOptions(), default);
                 }
@@ -109,7 +109,7 @@ public sealed class DistantEnsembleTests
             // queue, and those writes conflict with the expiry.
             async Task AcquireAsync(int caller, TimeSpan wait)
             {
-                while (site.Now < end)
+                while (cluster.Now < end)
                 {
                     if (
                         await instances[caller % 3]
@@ -125,7 +125,7 @@ public sealed class DistantEnsembleTests
                             ) is AcquireResult.Granted
                     )
                     {
-                        granted.Add(site.Now);
+                        granted.Add(cluster.Now);
                     }
                 }
             }

@@ -13,9 +13,9 @@ public sealed class RecipeRegistrationTests
 {
     [Fact]
     public Task Instance_without_previews_serves_the_five_calls_and_sweeps() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { AddServices = null });
+            Coordination instance = cluster.Start(options => options with { AddServices = null });
 
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", new() { Owner = "ann" }, default));
             Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("a", new() { Owner = "bob" }, default));

@@ -30,27 +30,27 @@ public sealed class SuspectedCallerTests
     [Theory]
     [MemberData(nameof(Kinds))]
     public Task Suspected_waiter_is_skipped_but_keeps_its_queue_position(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string held = await AcquireAsync(instance, kind, "holder", null, default);
             var liveness = new CallerLiveness();
             Task<string> silent = AcquireAsync(instance, kind, "silent", liveness, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             Task<string> next = AcquireAsync(instance, kind, "next", null, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
 
             liveness.IsSuspected = true;
-            TimeSpan released = site.Now;
+            TimeSpan released = cluster.Now;
             await ReleaseAsync(instance, kind, held);
             held = await next;
-            site.AssertTook(released, TimeSpan.Zero);
+            cluster.AssertTook(released, TimeSpan.Zero);
             Task<string> last = AcquireAsync(instance, kind, "last", null, default);
-            await site.PassAsync(s_long);
+            await cluster.PassAsync(s_long);
 
             Assert.False(silent.IsCompleted);
             liveness.IsSuspected = false;
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             await ReleaseAsync(instance, kind, held);
             held = await silent;
             Assert.False(last.IsCompleted);
@@ -61,9 +61,9 @@ public sealed class SuspectedCallerTests
     [Theory]
     [MemberData(nameof(Kinds))]
     public Task Suspected_waiters_block_nothing_after_their_connections_close(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string held = await AcquireAsync(instance, kind, "holder", null, default);
             var liveness = new CallerLiveness();
             using var connection = new CancellationTokenSource();
@@ -71,34 +71,34 @@ public sealed class SuspectedCallerTests
             [
                 .. Enumerable.Range(0, 4).Select(i => AcquireAsync(instance, kind, $"gone{i}", liveness, connection.Token)),
             ];
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             liveness.IsSuspected = true;
             await ReleaseAsync(instance, kind, held);
-            await site.PassAsync(s_long);
+            await cluster.PassAsync(s_long);
 
-            TimeSpan ended = site.Now;
+            TimeSpan ended = cluster.Now;
             await connection.CancelAsync();
             await AcquireAsync(instance, kind, "next", null, default);
 
-            site.AssertTook(ended, TimeSpan.Zero);
+            cluster.AssertTook(ended, TimeSpan.Zero);
             await Task.WhenAll(gone.Select(request => Assert.ThrowsAnyAsync<OperationCanceledException>(() => request)));
         });
 
     [Fact]
     public Task Message_skips_suspected_consumers_without_counting_a_delivery() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, default);
             var liveness = new CallerLiveness();
             Task<IReadOnlyList<LeasedMessage>>[] silent =
             [
                 .. Enumerable.Range(0, 4).Select(_ => queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_ttl, null, default, liveness)),
             ];
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             liveness.IsSuspected = true;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
-            await site.PassAsync(s_long);
+            await cluster.PassAsync(s_long);
 
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_ttl, null, default));
 

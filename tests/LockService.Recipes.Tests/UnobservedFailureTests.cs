@@ -54,7 +54,7 @@ public sealed class UnobservedFailureTests
         TaskScheduler.UnobservedTaskException += (task, e) => Console.Error.WriteLine($"{task}: {e.Exception}");
         var zooKeeper = new ZooKeeperFixture();
         await zooKeeper.InitializeAsync();
-        await LoseAnswersAsync(zooKeeper);
+        await LoseRepliesAsync(zooKeeper);
         await DequeueTogetherAsync(zooKeeper);
         await LeaveAsync(zooKeeper);
         await zooKeeper.DisposeAsync();
@@ -66,7 +66,7 @@ public sealed class UnobservedFailureTests
         return 0;
     }
 
-    private static async Task LoseAnswersAsync(ZooKeeperFixture zooKeeper)
+    private static async Task LoseRepliesAsync(ZooKeeperFixture zooKeeper)
     {
         await using TestInstances instances = await TestInstances.OnAsync(zooKeeper);
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);

@@ -57,7 +57,7 @@ public sealed class StoredRecordTests
 
     [Fact]
     public Task Lock_keeps_unknown_fields_through_a_renewal_and_another_grant() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const string Lock = "/lockservice/locks/l";
             var shared = new AcquireOptions
@@ -66,43 +66,43 @@ public sealed class StoredRecordTests
                 Ttl = TimeSpan.FromMinutes(1),
                 Mode = LockMode.Shared,
             };
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
-            string lease = $"{Lock}/{Assert.Single((await site.Observer.GetChildrenAsync(Lock))!.Names)}";
-            await AddFieldAsync(site, Lock);
-            await AddFieldAsync(site, lease);
+            string lease = $"{Lock}/{Assert.Single((await cluster.Observer.GetChildrenAsync(Lock))!.Names)}";
+            await AddFieldAsync(cluster, Lock);
+            await AddFieldAsync(cluster, lease);
 
             Assert.NotNull(await instance.Locks.RenewAsync("l", grant.LeaseId, TimeSpan.FromMinutes(2), default));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
 
             // The lock's znode has the field at the top and in the first holder.
-            Assert.Equal(2, await CountAsync(site, Lock));
-            Assert.Equal(1, await CountAsync(site, lease));
+            Assert.Equal(2, await CountAsync(cluster, Lock));
+            Assert.Equal(1, await CountAsync(cluster, lease));
         });
 
     [Fact]
     public Task Queue_keeps_unknown_fields_through_an_enqueue_and_a_redelivery() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var lease = TimeSpan.FromMinutes(1);
-            await using (Coordination newer = site.StartWithoutSweeps())
+            await using (Coordination newer = cluster.StartWithoutSweeps())
             {
                 await newer.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
                 Assert.Single(await newer.Queues.DequeueAsync("q", 1, TimeSpan.Zero, lease, default));
             }
 
-            string backlog = await OnlyChildAsync(site, "/lockservice/backlogs");
-            string delivery = await OnlyChildAsync(site, await OnlyChildAsync(site, $"{backlog}/deliveries"));
-            await AddFieldAsync(site, $"{backlog}/tail");
-            await AddFieldAsync(site, delivery);
-            Coordination older = site.Start();
+            string backlog = await OnlyChildAsync(cluster, "/lockservice/backlogs");
+            string delivery = await OnlyChildAsync(cluster, await OnlyChildAsync(cluster, $"{backlog}/deliveries"));
+            await AddFieldAsync(cluster, $"{backlog}/tail");
+            await AddFieldAsync(cluster, delivery);
+            Coordination older = cluster.Start();
 
             Assert.Single(await older.Queues.DequeueAsync("q", 1, 5 * lease, lease, default));
             await older.Queues.EnqueueAsync("q", [new NewMessage("2"u8.ToArray())], null, default);
 
             // Each znode has the field at the top, and in the queue's settings or in the first past delivery.
-            Assert.Equal(2, await CountAsync(site, $"{backlog}/tail"));
-            Assert.Equal(2, await CountAsync(site, delivery));
+            Assert.Equal(2, await CountAsync(cluster, $"{backlog}/tail"));
+            Assert.Equal(2, await CountAsync(cluster, delivery));
         });
 
     [Fact]
@@ -187,18 +187,18 @@ public sealed class StoredRecordTests
     }
 
     /// <summary>Adds a field to every JSON object in a znode, as a newer version might.</summary>
-    private static async Task AddFieldAsync(VirtualSite site, string path)
+    private static async Task AddFieldAsync(VirtualCluster cluster, string path)
     {
-        NodeData node = (await site.Observer.GetDataAsync(path))!;
+        NodeData node = (await cluster.Observer.GetDataAsync(path))!;
         string json = Encoding.UTF8.GetString(node.Data.Span).Replace("{", $"{{\"{Added}\":1,", StringComparison.Ordinal);
-        await site.Observer.SetDataAsync(path, Encoding.UTF8.GetBytes(json), node.Stat.Version);
+        await cluster.Observer.SetDataAsync(path, Encoding.UTF8.GetBytes(json), node.Stat.Version);
     }
 
-    private static async Task<string> OnlyChildAsync(VirtualSite site, string path) =>
-        $"{path}/{Assert.Single((await site.Observer.GetChildrenAsync(path))!.Names)}";
+    private static async Task<string> OnlyChildAsync(VirtualCluster cluster, string path) =>
+        $"{path}/{Assert.Single((await cluster.Observer.GetChildrenAsync(path))!.Names)}";
 
-    private static async Task<int> CountAsync(VirtualSite site, string path) =>
-        Count((await site.Observer.GetDataAsync(path))!.Data.ToArray());
+    private static async Task<int> CountAsync(VirtualCluster cluster, string path) =>
+        Count((await cluster.Observer.GetDataAsync(path))!.Data.ToArray());
 
     private static int Count(byte[] json) => Count(Encoding.UTF8.GetString(json));
 

@@ -92,25 +92,25 @@ public sealed class WatchLeakTests
 
     [Fact]
     public Task Embedded_store_keeps_no_watch_for_the_unused_names_of_any_primitive() =>
-        Scenario.RunAsync(site => CheckAsync(site.Start(), s_uses.Keys, () => Task.FromResult(site.WatchCount)));
+        Scenario.RunAsync(cluster => CheckAsync(cluster.Start(), s_uses.Keys, () => Task.FromResult(cluster.WatchCount)));
 
     [Fact]
     public Task Queue_whose_tail_cannot_be_parsed_leaves_no_watch() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await DrainAsync(instance, "q");
-            await site.PassAsync(10 * s_second);
-            int before = site.WatchCount;
+            await cluster.PassAsync(10 * s_second);
+            int before = cluster.WatchCount;
             Task waiting = instance.Queues.DequeueAsync("q", 1, 5 * s_second, s_second, default);
-            await site.PassAsync(s_second);
-            string backlog = Assert.Single((await site.Observer.GetChildrenAsync("/lockservice/backlogs"))!.Names);
+            await cluster.PassAsync(s_second);
+            string backlog = Assert.Single((await cluster.Observer.GetChildrenAsync("/lockservice/backlogs"))!.Names);
 
-            await site.Observer.SetDataAsync($"/lockservice/backlogs/{backlog}/tail", "damaged"u8.ToArray(), -1);
+            await cluster.Observer.SetDataAsync($"/lockservice/backlogs/{backlog}/tail", "damaged"u8.ToArray(), -1);
 
             await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            await site.PassAsync(10 * s_second);
-            Assert.Equal(before, site.WatchCount);
+            await cluster.PassAsync(10 * s_second);
+            Assert.Equal(before, cluster.WatchCount);
         });
 
     /// <summary>The other primitives take too long for this tier, because their feeds stay open for a minute.</summary>

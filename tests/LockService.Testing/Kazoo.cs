@@ -68,9 +68,9 @@ public sealed class Kazoo : IAsyncDisposable
     public async Task<JsonElement> EvaluateAsync(string expression)
     {
         await _process.StandardInput.WriteLineAsync(expression);
-        string? answer = await Eventually.CompletesAsync($"kazoo evaluates {expression}", _process.StandardOutput.ReadLineAsync());
-        return answer is null
+        string? response = await Eventually.CompletesAsync($"kazoo evaluates {expression}", _process.StandardOutput.ReadLineAsync());
+        return response is null
             ? throw new InvalidOperationException($"kazoo failed at {expression}; is Debian's package python3-kazoo installed?")
-            : JsonDocument.Parse(answer).RootElement;
+            : JsonDocument.Parse(response).RootElement;
     }
 }

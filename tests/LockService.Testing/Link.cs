@@ -22,14 +22,14 @@ public sealed class Link : IDisposable
 
     /// <summary>Starts listening on a free port.</summary>
     /// <param name="targetPort">The port to forward to. It need not be open yet.</param>
-    /// <param name="patience">
+    /// <param name="timeout">
     /// How long a connection keeps trying to reach the target before it is reset. Default: no retries. A reset makes a request's outcome
     /// unknown to the client, so use this, or <see cref="Close"/>, to cover a restart of the target.
     /// </param>
-    public Link(int targetPort, TimeSpan patience = default)
+    public Link(int targetPort, TimeSpan timeout = default)
     {
         _targetPort = targetPort;
-        Patience = patience;
+        ConnectTimeout = timeout;
         Port = FreePort.Next();
         Open();
     }
@@ -174,7 +174,7 @@ public sealed class Link : IDisposable
         Heal();
     }
 
-    internal TimeSpan Patience { get; }
+    internal TimeSpan ConnectTimeout { get; }
 
     internal bool Slices => _slices;
 

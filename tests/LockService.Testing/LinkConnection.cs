@@ -118,7 +118,7 @@ internal sealed class LinkConnection(Link link, Socket client)
                 await _server.ConnectAsync(IPAddress.Loopback, targetPort);
                 return;
             }
-            catch (SocketException) when (!_ended && TimeProvider.System.GetElapsedTime(begin) < link.Patience)
+            catch (SocketException) when (!_ended && TimeProvider.System.GetElapsedTime(begin) < link.ConnectTimeout)
             {
                 // A socket cannot be reused after a failed connect.
                 _server.Dispose();

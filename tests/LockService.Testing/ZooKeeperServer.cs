@@ -109,7 +109,7 @@ public sealed class ZooKeeperServer : TestServer
         try
         {
             await LaunchAsync();
-            await Eventually.TrueAsync("ZooKeeper answers", IsServingAsync, TimeSpan.FromSeconds(60));
+            await Eventually.TrueAsync("ZooKeeper responds", IsServingAsync, TimeSpan.FromSeconds(60));
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
@@ -251,8 +251,8 @@ public sealed class ZooKeeperServer : TestServer
     public async Task<string?> ModeAsync()
     {
         const string prefix = "Mode: ";
-        string answer = await TryAskAsync("srvr", s_pollTimeout);
-        return answer.Split('\n').FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..].Trim();
+        string response = await TryAskAsync("srvr", s_pollTimeout);
+        return response.Split('\n').FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..].Trim();
     }
 
     /// <summary>Sends a four-letter command.</summary>
@@ -278,8 +278,8 @@ public sealed class ZooKeeperServer : TestServer
     public async Task<string> VersionAsync()
     {
         const string prefix = "Zookeeper version: ";
-        string answer = await TryAskAsync("srvr", s_commandTimeout);
-        return answer.StartsWith(prefix, StringComparison.Ordinal) ? answer[prefix.Length..].Split('-', ',', '\n')[0] : "unknown";
+        string response = await TryAskAsync("srvr", s_commandTimeout);
+        return response.StartsWith(prefix, StringComparison.Ordinal) ? response[prefix.Length..].Split('-', ',', '\n')[0] : "unknown";
     }
 
     /// <summary>
@@ -289,8 +289,8 @@ public sealed class ZooKeeperServer : TestServer
     public async Task<long?> DigestMismatchesAsync()
     {
         const string prefix = "zk_digest_mismatches_count\t";
-        string answer = await TryAskAsync("mntr", s_commandTimeout);
-        string? line = answer.Split('\n').FirstOrDefault(candidate => candidate.StartsWith(prefix, StringComparison.Ordinal));
+        string response = await TryAskAsync("mntr", s_commandTimeout);
+        string? line = response.Split('\n').FirstOrDefault(candidate => candidate.StartsWith(prefix, StringComparison.Ordinal));
         return line is null ? null : long.Parse(line.AsSpan(prefix.Length), CultureInfo.InvariantCulture);
     }
 

@@ -83,7 +83,7 @@ internal sealed class IdempotentRequests(
     internal Task<T> RunAsync<T>(
         KeyedRequest? key,
         Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
-        Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay
+        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay
     ) => key is null ? attempt(null, NewDeadline()) : RunKeyedAsync(key, attempt, replay);
 
     /// <summary>
@@ -146,7 +146,7 @@ internal sealed class IdempotentRequests(
     private async Task<T> RunKeyedAsync<T>(
         KeyedRequest key,
         Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
-        Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay
+        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay
     )
     {
         await EnterAsync(key.Digest);

@@ -51,10 +51,10 @@ public sealed class CredentialRotationTests(VerboseKeyedService service) : IClas
             }
         )
         {
-            Answer answer = await service.Nobody.GetAsync("/v1/locks/a", ("Authorization", $"Bearer {wrong}"));
+            Response response = await service.Nobody.GetAsync("/v1/locks/a", ("Authorization", $"Bearer {wrong}"));
             Assert.Contains(
                 "invalid_token",
-                answer.ExpectProblem(401, "unauthenticated").Headers["WWW-Authenticate"],
+                response.ExpectProblem(401, "unauthenticated").Headers["WWW-Authenticate"],
                 StringComparison.Ordinal
             );
         }
@@ -173,7 +173,7 @@ public sealed class CredentialRotationTests(VerboseKeyedService service) : IClas
         (await key.CallerOf(service).PostAsync($"/v1/locks/{name}/acquire", """{"ttlMs":600000}""")).Expect(200);
         using EventReader events = await EventReader.OpenAsync(service.Instance.Http, $"/v1/locks/{name}/events", key.Header);
         Assert.Equal("resync", (await events.NextAsync()).Event);
-        Task<Answer> wait = key.CallerOf(service).PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":600000}""");
+        Task<Response> wait = key.CallerOf(service).PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":600000}""");
         Assert.Equal("queued", (await events.NextAsync()).Event);
 
         service.Set("listener", [key], $"use locks/{name}x");

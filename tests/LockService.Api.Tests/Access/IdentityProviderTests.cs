@@ -71,9 +71,9 @@ public sealed class IdentityProviderTests : IAsyncLifetime
     {
         await using ServiceProcess service = await StartAsync();
 
-        Answer answer = (await ReadAsync(service, _first)).ExpectProblem(503, "authentication-unavailable");
+        Response response = (await ReadAsync(service, _first)).ExpectProblem(503, "authentication-unavailable");
 
-        Assert.True(answer.Headers.ContainsKey("Retry-After"));
+        Assert.True(response.Headers.ContainsKey("Retry-After"));
         await Eventually.TrueAsync("the cause is logged", () =>
             service.Log.Contains("openid-configuration returned 503", StringComparison.Ordinal)
         );
@@ -119,7 +119,7 @@ public sealed class IdentityProviderTests : IAsyncLifetime
             $"--LockService:TokenAudience={TokenIssuer.Audience}",
         ];
 
-    private static Task<Answer> ReadAsync(ServiceProcess service, TokenIssuer issuer) =>
+    private static Task<Response> ReadAsync(ServiceProcess service, TokenIssuer issuer) =>
         new Caller(service.Http).GetAsync("/v1/status", issuer.HeaderWith());
 
     private static Task AcceptedAsync(ServiceProcess service, TokenIssuer issuer) =>
@@ -128,11 +128,11 @@ public sealed class IdentityProviderTests : IAsyncLifetime
     /// <summary>A token with an unknown key gets 503 while a fetch of the provider's keys takes longer than 2.5 s.</summary>
     private static async Task RejectedAsync(ServiceProcess service, TokenIssuer issuer)
     {
-        Answer answer = null!;
+        Response response = null!;
         await Eventually.TrueAsync("the provider's keys are fetched", async () =>
-            (answer = await ReadAsync(service, issuer)).Status != HttpStatusCode.ServiceUnavailable
+            (response = await ReadAsync(service, issuer)).Status != HttpStatusCode.ServiceUnavailable
         );
-        answer.ExpectProblem(401, "unauthenticated");
+        response.ExpectProblem(401, "unauthenticated");
     }
 
     private Task<ServiceProcess> StartAsync() =>

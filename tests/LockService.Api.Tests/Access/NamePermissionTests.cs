@@ -27,7 +27,7 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
             ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
             : JsonSerializer.Serialize(new { leaseId = lease });
 
-        Answer refused = await caller.SendAsync(
+        Response refused = await caller.SendAsync(
             new HttpMethod(method),
             path.Replace("{leaseId}", lease, StringComparison.Ordinal),
             method == "GET" ? null : body
@@ -133,12 +133,12 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
             (await owner.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"holder"}""")).Expect(200);
         }
 
-        Task<Answer>[] waiting =
+        Task<Response>[] waiting =
         [
             .. names.Select(name => owner.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"waiter","waitMs":600000}""")),
         ];
         Caller reader = await service.AddAsync("reader", $"read locks/{group}.b");
-        Answer seen = null!;
+        Response seen = null!;
         await Eventually.TrueAsync("the wait is shown", async () =>
             (seen = await reader.GetAsync("/v1/waits")).Expect(200).Json["items"]!.AsArray().Count > 0
         );
@@ -153,7 +153,7 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
             (await owner.SendAsync(HttpMethod.Delete, $"/v1/locks/{name}", null)).Expect(204);
         }
 
-        Assert.All(await Task.WhenAll(waiting), answer => answer.Expect(200));
+        Assert.All(await Task.WhenAll(waiting), response => response.Expect(200));
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
         Caller[] callers = [await service.AddAsync("one", "use *"), await service.AddAsync("two", "use *")];
         string lease = (await callers[0].PostAsync(path, "{}", key)).Expect(200).Text("leaseId");
 
-        Answer other = await callers[1].PostAsync(path, "{}", key);
+        Response other = await callers[1].PostAsync(path, "{}", key);
 
         Assert.DoesNotContain(lease, other.ExpectProblem(409, "lock-held").Body, StringComparison.Ordinal);
         Assert.Equal(lease, (await callers[0].PostAsync(path, "{}", key)).Expect(200).Text("leaseId"));

@@ -17,10 +17,10 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     {
         foreach (Call call in await CallsAsync())
         {
-            Answer answer = await call.SendAsync(service.Nobody);
+            Response response = await call.SendAsync(service.Nobody);
 
-            answer.ExpectProblem(401, "unauthenticated");
-            Assert.StartsWith("Bearer", answer.Headers["WWW-Authenticate"], StringComparison.Ordinal);
+            response.ExpectProblem(401, "unauthenticated");
+            Assert.StartsWith("Bearer", response.Headers["WWW-Authenticate"], StringComparison.Ordinal);
         }
     }
 
@@ -49,7 +49,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         foreach ((int i, Call call) in calls.Index())
         {
             Caller[] callers = [.. keys[(4 * i)..(4 * (i + 1))].Select(key => key.CallerOf(service))];
-            Answer allowed = await call.SendAsync(callers[0]);
+            Response allowed = await call.SendAsync(callers[0]);
             var granted = new List<string> { principals[4 * i].Item2[0] };
             while (call.Route is "/v1/transactions" && allowed.Status == HttpStatusCode.Forbidden)
             {
@@ -62,7 +62,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
             Assert.True(allowed.Status != HttpStatusCode.Forbidden, $"{call.Route}: {allowed.Body}");
             (await call.SendAsync(callers[1])).ExpectProblem(403, "forbidden");
             (await call.SendAsync(callers[2])).ExpectProblem(403, "forbidden");
-            Answer elsewhere = await call.SendAsync(callers[3]);
+            Response elsewhere = await call.SendAsync(callers[3]);
             if (call.IsList)
             {
                 Assert.Empty(elsewhere.Expect(200).Json["items"]!.AsArray());
@@ -96,9 +96,9 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     {
         Caller powerless = await service.AddAsync("nothing");
 
-        Answer answer = (await powerless.SendAsync(new HttpMethod(method), path, null)).Expect(403);
+        Response response = (await powerless.SendAsync(new HttpMethod(method), path, null)).Expect(403);
 
-        Assert.Equal(missing, method == "HEAD" ? answer.Body : answer.Text("missing"));
+        Assert.Equal(missing, method == "HEAD" ? response.Body : response.Text("missing"));
     }
 
     [Theory]
@@ -109,7 +109,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         Caller team = await service.AddAsync("team", "admin */billing.*", "admin service/billing", "admin locks/*");
         Caller monitor = await service.AddAsync("monitor", "admin service/*");
 
-        Answer refused = await team.GetAsync(path);
+        Response refused = await team.GetAsync(path);
 
         Assert.EndsWith(" service/*", refused.ExpectProblem(403, "forbidden").Text("missing"), StringComparison.Ordinal);
         (await monitor.GetAsync(path)).Expect(200);
@@ -178,6 +178,6 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         /// <summary>Whether the request names a resource, in its path or its body.</summary>
         internal bool HasName => Route.Contains('{', StringComparison.Ordinal) || Route is "/v1/leases/renew" or "/v1/leases/release";
 
-        internal Task<Answer> SendAsync(Caller caller) => caller.SendAsync(Method, Path, Body);
+        internal Task<Response> SendAsync(Caller caller) => caller.SendAsync(Method, Path, Body);
     }
 }

@@ -149,9 +149,9 @@ public sealed class TokenAuthenticationTests(KeyedService service)
         var caller = new Caller(service.Instance.Http, service.Issuer.HeaderWith("""{"sub":"eve\u202e","scope":"admin:*"}"""));
         string path = $"/v1/locks/{Guid.NewGuid():n}";
 
-        Answer granted = (await caller.PostAsync($"{path}/acquire", """{"owner":"a\u202eb"}""")).Expect(200);
-        Answer held = (await caller.PostAsync($"{path}/acquire")).ExpectProblem(409, "lock-held");
-        Answer invalid = (await caller.PostAsync($"{path}/acquire", """{"mode":"a\u202eb"}""")).ExpectProblem(400, "invalid-request");
+        Response granted = (await caller.PostAsync($"{path}/acquire", """{"owner":"a\u202eb"}""")).Expect(200);
+        Response held = (await caller.PostAsync($"{path}/acquire")).ExpectProblem(409, "lock-held");
+        Response invalid = (await caller.PostAsync($"{path}/acquire", """{"mode":"a\u202eb"}""")).ExpectProblem(400, "invalid-request");
         (await caller.SendAsync(HttpMethod.Delete, $"{path}?reason=%E2%80%AEreversed", null)).Expect(204);
         await Eventually.TrueAsync("the force-release is audited", () =>
             service.Instance.AuditedRequests().Any(line => (string?)line["Reason"] == "\u202Ereversed")
@@ -162,7 +162,7 @@ public sealed class TokenAuthenticationTests(KeyedService service)
         Assert.All(texts, text => Assert.DoesNotContain('\u202E', text));
     }
 
-    private Task<Answer> ForceReleaseAsync(string claims) =>
+    private Task<Response> ForceReleaseAsync(string claims) =>
         service.Nobody.SendAsync(HttpMethod.Delete, "/v1/locks/payroll", null, service.Issuer.HeaderWith(claims));
 
     /// <summary>Sends a request that must get 401, and returns the reason in its audit entry. The client tries to forge the reason.</summary>
@@ -174,14 +174,14 @@ public sealed class TokenAuthenticationTests(KeyedService service)
         // The request is repeated, because other tests may have used up this second's limit on logged rejections.
         await Eventually.TrueAsync("the rejection is audited", async () =>
         {
-            Answer answer = await service.Nobody.SendAsync(
+            Response response = await service.Nobody.SendAsync(
                 HttpMethod.Delete,
                 "/v1/locks/a?reason=forged",
                 null,
                 credential,
                 ("X-Request-Id", id)
             );
-            answer.ExpectProblem(401, "unauthenticated");
+            response.ExpectProblem(401, "unauthenticated");
             entry = service.Instance.AuditedRequests().FirstOrDefault(line => (string?)line["RequestId"] == id);
             return entry is not null;
         });

@@ -21,9 +21,9 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
         string field
     )
     {
-        (string name, Answer first) = await AcquireShortLeaseAsync(kind, acquire, $$"""{{{field}}:"a","ttlMs":1000}""");
+        (string name, Response first) = await AcquireShortLeaseAsync(kind, acquire, $$"""{{{field}}:"a","ttlMs":1000}""");
         string path = $"/v1/{kind}s/{name}";
-        Answer second = (await Caller.PostAsync($"{path}/{acquire}", $$"""{{{field}}:"b","ttlMs":600000,"waitMs":60000}""")).Expect(200);
+        Response second = (await Caller.PostAsync($"{path}/{acquire}", $$"""{{{field}}:"b","ttlMs":600000,"waitMs":60000}""")).Expect(200);
         await HistoryAsync(name, 3);
 
         (await Caller.PostAsync($"{path}/renew", LeaseOf(second))).Expect(200);
@@ -52,8 +52,8 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
     [Fact]
     public async Task Revoked_lease_is_logged_and_a_batch_renewal_names_only_the_lock_that_it_has_lost()
     {
-        Answer kept = (await Caller.PostAsync("/v1/locks/batch-kept/acquire", """{"ttlMs":600000}""")).Expect(200);
-        Answer lost = (await Caller.PostAsync("/v1/locks/batch-lost/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
+        Response kept = (await Caller.PostAsync("/v1/locks/batch-kept/acquire", """{"ttlMs":600000}""")).Expect(200);
+        Response lost = (await Caller.PostAsync("/v1/locks/batch-lost/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
         (await Caller.SendAsync(HttpMethod.Delete, "/v1/locks/batch-lost", null)).Expect(204);
 
         (await Caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":["{{kept.Text("leaseId")}}","{{lost.Text("leaseId")}}"]}""")).Expect(
@@ -99,9 +99,9 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
         Assert.Contains("A late acknowledgement was rejected, because the lease on the queue 'dying' had already ended", history);
     }
 
-    private static string LeaseOf(Answer grant) => $$"""{"leaseId":"{{grant.Text("leaseId")}}"}""";
+    private static string LeaseOf(Response grant) => $$"""{"leaseId":"{{grant.Text("leaseId")}}"}""";
 
-    private static long TokenOf(Answer grant) => (long)grant.Json["fencingToken"]!;
+    private static long TokenOf(Response grant) => (long)grant.Json["fencingToken"]!;
 
     private static string SentenceOf(JsonNode line) => HoldTime().Replace((string)line["Message"]!, "after a while");
 
@@ -109,10 +109,10 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
     /// Acquires a lease whose grant is the first line of its history. If the machine stalls, a short lease can expire before it is returned
     /// (503 or 504) or before its grant is logged. The next attempt then uses a new name.
     /// </summary>
-    private async Task<(string Name, Answer Grant)> AcquireShortLeaseAsync(string kind, string acquire, string body)
+    private async Task<(string Name, Response Grant)> AcquireShortLeaseAsync(string kind, string acquire, string body)
     {
         string name = "";
-        Answer grant = null!;
+        Response grant = null!;
         await Eventually.TrueAsync("a short lease is granted and logged before it expires", async () =>
         {
             name = $"short-{Guid.NewGuid():n}";

@@ -101,7 +101,7 @@ public sealed class AuditMiddlewareTests
                 (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == count
             );
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
-        Task<Answer> waiting = new Caller(http).PostAsync("/v1/locks/a/acquire", """{"waitMs":600000}""");
+        Task<Response> waiting = new Caller(http).PostAsync("/v1/locks/a/acquire", """{"waitMs":600000}""");
         await WaitersAsync(1);
 
         http.CancelPendingRequests();

@@ -54,7 +54,7 @@ public sealed class AuditedPrincipalTests(KeyedService service) : IClassFixture<
         // Logged rejections are rate limited per address, and other tests have just caused some from this address.
         await Eventually.TrueAsync("the rejection is in the audit log", async () =>
         {
-            Answer refused = await service.Nobody.PostAsync("/v1/locks/stranger/acquire", null, ("Host", "locks.example.com"));
+            Response refused = await service.Nobody.PostAsync("/v1/locks/stranger/acquire", null, ("Host", "locks.example.com"));
             refused.ExpectProblem(401, "unauthenticated");
             return service.Instance.AuditTail().Any(line => line.Contains("\"stranger\"", StringComparison.Ordinal));
         });

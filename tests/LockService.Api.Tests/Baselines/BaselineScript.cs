@@ -74,14 +74,14 @@ internal sealed class BaselineScript(Caller caller)
         List<string> failures = [];
         foreach ((Exchange exchange, string[] ignored) in _planned)
         {
-            Answer answer = await exchange.SendAsync(restored);
-            if ((int)answer.Status != exchange.Status)
+            Response response = await exchange.SendAsync(restored);
+            if ((int)response.Status != exchange.Status)
             {
-                failures.Add($"{exchange.Request}: expected {exchange.Status}, but got {answer}");
+                failures.Add($"{exchange.Request}: expected {exchange.Status}, but got {response}");
             }
 
             var stable = Exchange
-                .ValuesOf(answer)
+                .ValuesOf(response)
                 .Where(value => !value.Key.Split('.').Intersect([.. s_unstable, .. ignored]).Any())
                 .ToDictionary();
             exchanges.Add(exchange with { Response = stable });
@@ -234,7 +234,7 @@ internal sealed class BaselineScript(Caller caller)
 
         async Task FailNextMessageAsync(int delayMs = 0)
         {
-            Answer delivered = await NowAsync($"POST {Queue}/dequeue", dequeue);
+            Response delivered = await NowAsync($"POST {Queue}/dequeue", dequeue);
             await NowAsync(
                 $"POST {Queue}/nack",
                 new
@@ -246,7 +246,7 @@ internal sealed class BaselineScript(Caller caller)
             );
         }
 
-        static string[] LeasesOf(Answer delivered) => [(string)delivered.Json["messages"]![0]!["leaseId"]!];
+        static string[] LeasesOf(Response delivered) => [(string)delivered.Json["messages"]![0]!["leaseId"]!];
     }
 
     private async Task GroupsAsync()
@@ -316,24 +316,24 @@ internal sealed class BaselineScript(Caller caller)
 
     private static Exchange Describe(string request, object? body) => new(request, body is null ? null : JsonSerializer.Serialize(body));
 
-    private Task<Answer> NowAsync(string request, object? body = null) => SucceedAsync(Describe(request, body));
+    private Task<Response> NowAsync(string request, object? body = null) => SucceedAsync(Describe(request, body));
 
     /// <summary>Sends a request with an idempotency key, and plans its retry.</summary>
-    private async Task<Answer> NowAndRetryAsync(string request, object? body = null, params string[] ignored)
+    private async Task<Response> NowAndRetryAsync(string request, object? body = null, params string[] ignored)
     {
         Exchange exchange = Describe(request, body) with { IdempotencyKey = $"baseline-{_planned.Count}" };
-        Answer answer = await SucceedAsync(exchange);
-        _planned.Add((exchange with { Status = (int)answer.Status }, ignored));
-        return answer;
+        Response response = await SucceedAsync(exchange);
+        _planned.Add((exchange with { Status = (int)response.Status }, ignored));
+        return response;
     }
 
     private async Task<string> LeaseAsync(string request, object body) => (await NowAndRetryAsync(request, body, "ttlMs")).Text("leaseId");
 
-    private async Task<Answer> SucceedAsync(Exchange exchange)
+    private async Task<Response> SucceedAsync(Exchange exchange)
     {
-        Answer answer = await exchange.SendAsync(caller);
-        Assert.True((int)answer.Status < 300, $"{exchange.Request}: {answer}");
-        return answer;
+        Response response = await exchange.SendAsync(caller);
+        Assert.True((int)response.Status < 300, $"{exchange.Request}: {response}");
+        return response;
     }
 
     private void Later(int status, string request, object? body = null, params string[] ignored) =>

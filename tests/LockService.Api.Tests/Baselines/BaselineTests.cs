@@ -89,15 +89,15 @@ public sealed class BaselineTests : IDisposable
 
         foreach (Exchange exchange in exchanges)
         {
-            Answer answer = await exchange.SendAsync(service.Caller);
-            KeyValuePair<string, string>[] missing = [.. exchange.Response.Except(Exchange.ValuesOf(answer))];
-            if ((int)answer.Status != exchange.Status || missing.Length > 0)
+            Response response = await exchange.SendAsync(service.Caller);
+            KeyValuePair<string, string>[] missing = [.. exchange.Response.Except(Exchange.ValuesOf(response))];
+            if ((int)response.Status != exchange.Status || missing.Length > 0)
             {
-                differences.Add($"{exchange.Request}: expected {exchange.Status} {string.Join(", ", missing)}, but got {answer}");
+                differences.Add($"{exchange.Request}: expected {exchange.Status} {string.Join(", ", missing)}, but got {response}");
             }
             else if (exchange.Response.ContainsKey("$.fencingToken"))
             {
-                Assert.InRange(answer.Number("fencingToken"), 1, newToken - 1);
+                Assert.InRange(response.Number("fencingToken"), 1, newToken - 1);
             }
         }
 

@@ -18,7 +18,7 @@ internal sealed record Exchange(string Request, string? Body)
     /// <summary>The response's values by JSON path, except those that differ from run to run.</summary>
     public Dictionary<string, string> Response { get; init; } = [];
 
-    internal Task<Answer> SendAsync(Caller caller)
+    internal Task<Response> SendAsync(Caller caller)
     {
         string[] parts = Request.Split(' ');
         return caller.SendAsync(
@@ -30,8 +30,8 @@ internal sealed record Exchange(string Request, string? Body)
     }
 
     /// <summary>Flattens a response into its values and the lengths of its arrays. A long value is replaced by its hash.</summary>
-    internal static Dictionary<string, string> ValuesOf(Answer answer) =>
-        answer.Body.Length == 0 ? [] : Flatten("$", JsonNode.Parse(answer.Body)).ToDictionary();
+    internal static Dictionary<string, string> ValuesOf(Response response) =>
+        response.Body.Length == 0 ? [] : Flatten("$", JsonNode.Parse(response.Body)).ToDictionary();
 
     private static IEnumerable<(string Path, string Value)> Flatten(string path, JsonNode? node) =>
         node switch

@@ -25,7 +25,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [InlineData("[fe80::1]")]
     public async Task Request_with_an_unlisted_host_name_is_rejected_and_changes_nothing(string host)
     {
-        Answer refused = await IncrementAsync(("Host", host));
+        Response refused = await IncrementAsync(("Host", host));
 
         refused.ExpectProblem(403, "forbidden-host");
         (await fixture.Caller.GetAsync("/v1/counters", ("Host", host))).ExpectProblem(403, "forbidden-host");
@@ -52,7 +52,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     {
         (string, string)[] sent = [.. headers.Select(header => header.Split('=')).Select(pair => (pair[0], pair[1]))];
 
-        Answer refused = await IncrementAsync(sent);
+        Response refused = await IncrementAsync(sent);
 
         refused.ExpectProblem(403, "forbidden-origin");
         (await fixture.Caller.GetAsync("/v1/locks", sent)).ExpectProblem(403, "forbidden-origin");
@@ -77,13 +77,13 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [Fact]
     public async Task Pages_cannot_be_framed()
     {
-        Answer page = await fixture.Caller.GetAsync("/swagger/index.html", ("Sec-Fetch-Site", "cross-site"));
+        Response page = await fixture.Caller.GetAsync("/swagger/index.html", ("Sec-Fetch-Site", "cross-site"));
 
         Assert.Equal("frame-ancestors 'none'", page.Expect(200).Headers["Content-Security-Policy"]);
         Assert.Equal("DENY", page.Headers["X-Frame-Options"]);
     }
 
-    private Task<Answer> IncrementAsync(params (string, string)[] headers) =>
+    private Task<Response> IncrementAsync(params (string, string)[] headers) =>
         fixture.Caller.PostAsync($"{_counter}/increment", null, headers);
 }
 
@@ -109,7 +109,7 @@ public sealed class AllowedCallerTests(AllowedCallerTests.Fixture fixture) : ICl
     [Fact]
     public async Task Listed_origin_can_send_requests_and_read_responses()
     {
-        Answer preflight = await Caller.SendAsync(
+        Response preflight = await Caller.SendAsync(
             HttpMethod.Options,
             "/v1/locks/a/acquire?b=c",
             null,
@@ -118,8 +118,8 @@ public sealed class AllowedCallerTests(AllowedCallerTests.Fixture fixture) : ICl
             ("Access-Control-Request-Method", "POST"),
             ("Access-Control-Request-Headers", "authorization,idempotency-key")
         );
-        Answer asked = await Caller.GetAsync("/v1/status", ("Origin", Site), ("Sec-Fetch-Site", "cross-site"));
-        Answer refused = await Caller.GetAsync("/v1/locks/-/-", ("Origin", Site));
+        Response asked = await Caller.GetAsync("/v1/status", ("Origin", Site), ("Sec-Fetch-Site", "cross-site"));
+        Response refused = await Caller.GetAsync("/v1/locks/-/-", ("Origin", Site));
 
         Assert.Equal(Site, preflight.Expect(204).Headers["Access-Control-Allow-Origin"]);
         Assert.Equal("authorization,idempotency-key", preflight.Headers["Access-Control-Allow-Headers"]);
@@ -134,7 +134,13 @@ public sealed class AllowedCallerTests(AllowedCallerTests.Fixture fixture) : ICl
     {
         (string, string) origin = ("Origin", "https://tools.example.com.evil.example");
 
-        Answer preflight = await Caller.SendAsync(HttpMethod.Options, "/v1/status", null, origin, ("Access-Control-Request-Method", "GET"));
+        Response preflight = await Caller.SendAsync(
+            HttpMethod.Options,
+            "/v1/status",
+            null,
+            origin,
+            ("Access-Control-Request-Method", "GET")
+        );
 
         Assert.DoesNotContain("Access-Control-Allow-Origin", preflight.Headers.Keys);
         (await Caller.GetAsync("/v1/status", origin)).ExpectProblem(403, "forbidden-origin");

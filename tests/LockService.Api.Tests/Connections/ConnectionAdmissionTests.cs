@@ -66,8 +66,8 @@ public sealed class ConnectionAdmissionTests
         await Eventually.CompletesAsync("the idle connection is closed", EndAsync(slow), TimeSpan.FromMinutes(2));
 
         await ahead.GetStream().WriteAsync("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
-        using var answer = new StreamReader(ahead.GetStream());
-        Assert.Equal("HTTP/1.1 200 OK", await answer.ReadLineAsync());
+        using var response = new StreamReader(ahead.GetStream());
+        Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync());
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class ConnectionAdmissionTests
 
         string lease = (await new Caller(busy[0]).PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
 
-        Answer refused = await service.Caller.GetAsync("/v1/status");
+        Response refused = await service.Caller.GetAsync("/v1/status");
 
         refused.ExpectProblem(429, "quota-exceeded");
         Assert.Equal("connections", refused.Text("what"));

@@ -24,7 +24,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
     private const byte PingFrame = 6;
 
     /// <summary>Detection takes about 12 s on an idle machine.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-vanished-");
     private readonly Uri _secure = new($"https://localhost:{FreePort.Next()}");
@@ -69,7 +69,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
         await (await ConnectAsync(_secure)).SendAsync("POST /v1/locks/report/acquire", Wait);
         await (await ConnectAsync(_service.Address)).SendAsync("GET /v1/locks/report/events");
         await AcquireOverHttp2Async(await ConnectAsync(_secure, SslApplicationProtocol.Http2), Wait, "report", "other");
-        Task<Answer> present = Caller.PostAsync("/v1/locks/report/acquire", Wait);
+        Task<Response> present = Caller.PostAsync("/v1/locks/report/acquire", Wait);
         await Eventually.TrueAsync("all wait", async () => await SumAsync("lockservice_waiters") == 5);
         int open = await SumAsync("kestrel_active_connections");
 
@@ -78,11 +78,11 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
         await Caller.PostAsync("/v1/locks/other/release", $$"""{"leaseId":"{{other}}"}""");
         await Caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""");
 
-        await Eventually.TrueAsync("one client is waiting", async () => await SumAsync("lockservice_waiters") == 1, s_patience);
+        await Eventually.TrueAsync("one client is waiting", async () => await SumAsync("lockservice_waiters") == 1, s_timeout);
         await Eventually.TrueAsync(
             "no event stream is open",
             async () => await SumAsync("kestrel_active_connections") <= open - _connections.Count,
-            s_patience
+            s_timeout
         );
         await Caller.PostAsync("/v1/locks/report/release", $$"""{"leaseId":"{{lease}}"}""");
         (await Eventually.CompletesAsync("the live waiter holds the lock", present)).Expect(200);
@@ -112,7 +112,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
 
         Assert.False(ended.IsCancellationRequested);
         connection.Vanish();
-        await Eventually.TrueAsync("the connection is aborted", () => ended.IsCancellationRequested, s_patience);
+        await Eventually.TrueAsync("the connection is aborted", () => ended.IsCancellationRequested, s_timeout);
     }
 
     [Fact]

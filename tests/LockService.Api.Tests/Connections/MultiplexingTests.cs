@@ -19,7 +19,7 @@ public sealed class MultiplexingTests
         await service.ReadyAsync();
         var client = new Caller(service.Http2);
         string leaseId = (await client.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
-        List<Task<Answer>> waiting = [];
+        List<Task<Response>> waiting = [];
         while (waiting.Count < Waiters)
         {
             // In groups, so that the load shedder rejects none of them.

@@ -11,9 +11,9 @@ public sealed class SlowClientTests(ServiceFixture fixture)
         string head =
             "POST /v1/locks/slow/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n\r\n{";
 
-        string answer = await RawRequest.SendAsync(fixture.Service.Address, head);
+        string response = await RawRequest.SendAsync(fixture.Service.Address, head);
 
-        Assert.StartsWith("HTTP/1.1 408 ", answer, StringComparison.Ordinal);
-        Assert.Contains("application/problem+json", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 408 ", response, StringComparison.Ordinal);
+        Assert.Contains("application/problem+json", response, StringComparison.Ordinal);
     }
 }

@@ -10,20 +10,20 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task The_first_increment_creates_the_counter()
     {
-        Answer answer = await IncrementAsync();
+        Response response = await IncrementAsync();
 
-        Assert.Equal(["name", "value", "previous"], answer.Expect(200).Json.Select(member => member.Key));
-        Assert.Equal(1, answer.Number("value"));
-        Assert.Equal(0, answer.Number("previous"));
+        Assert.Equal(["name", "value", "previous"], response.Expect(200).Json.Select(member => member.Key));
+        Assert.Equal(1, response.Number("value"));
+        Assert.Equal(0, response.Number("previous"));
     }
 
     [Fact]
     public async Task Increment_reserves_a_block_starting_after_the_initial_value()
     {
-        Answer answer = await IncrementAsync("""{"by":10,"initial":100}""");
+        Response response = await IncrementAsync("""{"by":10,"initial":100}""");
 
-        Assert.Equal(110, answer.Expect(200).Number("value"));
-        Assert.Equal(100, answer.Number("previous"));
+        Assert.Equal(110, response.Expect(200).Number("value"));
+        Assert.Equal(100, response.Number("previous"));
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         const long maxTtlMs = 34_560_000_000;
         Assert.Equal(maxTtlMs, (await IncrementAsync("""{"ttlMs":34560000000}""")).Expect(200).Number("expiresInMs"));
-        Answer[] later =
+        Response[] later =
         [
             (await fixture.Caller.GetAsync(_counter)).Expect(200),
             (await fixture.Caller.GetAsync($"{_counter}?atLeast=2")).Expect(409),
@@ -39,7 +39,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
         ];
 
         // The shared clock stands still during a stall, and a TTL that starts then is longer by that time.
-        Assert.All(later, answer => Assert.InRange(answer.Number("expiresInMs"), maxTtlMs / 2, maxTtlMs + 60_000));
+        Assert.All(later, response => Assert.InRange(response.Number("expiresInMs"), maxTtlMs / 2, maxTtlMs + 60_000));
         Assert.Equal(60_000, (await PutAsync("""{"value":1,"ttlMs":60000}""")).Expect(200).Number("expiresInMs"));
         Assert.DoesNotContain("expiresInMs", (await PutAsync("""{"value":1}""")).Expect(200).Body, StringComparison.Ordinal);
     }
@@ -69,9 +69,9 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         await IncrementAsync("""{"by":7}""");
 
-        Answer first = await fixture.Caller.GetAsync(_counter);
+        Response first = await fixture.Caller.GetAsync(_counter);
         await IncrementAsync();
-        Answer second = await fixture.Caller.GetAsync(_counter);
+        Response second = await fixture.Caller.GetAsync(_counter);
 
         Assert.Equal(["name", "value", "version", "modifiedAt"], first.Expect(200).Json.Select(member => member.Key));
         Assert.Equal(7, first.Number("value"));
@@ -83,21 +83,21 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Missing_counter_returns_404()
     {
-        Answer answer = await fixture.Caller.GetAsync(_counter);
+        Response response = await fixture.Caller.GetAsync(_counter);
 
-        answer.ExpectProblem(404, "not-found");
-        Assert.False(answer.Headers.ContainsKey("ETag"));
+        response.ExpectProblem(404, "not-found");
+        Assert.False(response.Headers.ContainsKey("ETag"));
     }
 
     [Fact]
     public async Task Get_waits_for_a_range_and_reports_the_value_on_timeout()
     {
-        Task<Answer> waiting = fixture.Caller.GetAsync($"{_counter}?atLeast=2&waitMs=600000");
+        Task<Response> waiting = fixture.Caller.GetAsync($"{_counter}?atLeast=2&waitMs=600000");
         await IncrementAsync();
         await IncrementAsync();
 
         Assert.Equal(2, (await waiting).Expect(200).Number("value"));
-        Answer refused = await fixture.Caller.GetAsync($"{_counter}?atMost=1&waitMs=10");
+        Response refused = await fixture.Caller.GetAsync($"{_counter}?atMost=1&waitMs=10");
         refused.ExpectProblem(409, "counter-out-of-range");
         Assert.Equal(2, refused.Number("value"));
         (await fixture.Caller.GetAsync($"{_counter}?atLeast=3&atMost=2")).ExpectProblem(400, "invalid-request");
@@ -109,8 +109,8 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         string tag = (await PutAsync("""{"value":5}""")).Expect(200).Headers["ETag"];
 
-        Answer same = await fixture.Caller.SendAsync(HttpMethod.Get, $"{_counter}?waitMs=10", null, ("If-None-Match", tag));
-        Task<Answer> waiting = fixture.Caller.SendAsync(
+        Response same = await fixture.Caller.SendAsync(HttpMethod.Get, $"{_counter}?waitMs=10", null, ("If-None-Match", tag));
+        Task<Response> waiting = fixture.Caller.SendAsync(
             HttpMethod.Get,
             $"{_counter}?atLeast=5&waitMs=600000",
             null,
@@ -118,8 +118,8 @@ public class CounterEndpointTests(ServiceFixture fixture)
         );
         await IncrementAsync("""{"by":-1}""");
         await IncrementAsync("""{"by":2}""");
-        Answer next = await waiting;
-        Task<Answer> following = fixture.Caller.SendAsync(
+        Response next = await waiting;
+        Task<Response> following = fixture.Caller.SendAsync(
             HttpMethod.Get,
             $"{_counter}?waitMs=600000",
             null,
@@ -141,7 +141,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         await IncrementAsync("""{"by":4}""");
 
-        Answer refused = await IncrementAsync(json);
+        Response refused = await IncrementAsync(json);
 
         Assert.Equal(4, refused.ExpectProblem(409, "counter-out-of-range").Number("value"));
         Assert.Equal(4, (await fixture.Caller.GetAsync(_counter)).Number("value"));
@@ -160,9 +160,9 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         (await PutAsync($$"""{"value":{{start}}}""")).Expect(200);
 
-        Answer answer = await IncrementAsync($$"""{"by":{{by}},"min":0,"max":5}""");
+        Response response = await IncrementAsync($$"""{"by":{{by}},"min":0,"max":5}""");
 
-        Assert.Equal(result ?? start, answer.Expect(result is null ? 409 : 200).Number("value"));
+        Assert.Equal(result ?? start, response.Expect(result is null ? 409 : 200).Number("value"));
     }
 
     [Fact]
@@ -178,12 +178,12 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_counter_is_set_with_and_without_conditions()
     {
-        Answer created = await PutAsync("""{"value":5}""", ("If-None-Match", "*"));
-        Answer refused = await PutAsync("""{"value":6}""", ("If-None-Match", "*"));
-        Answer changed = await PutAsync("""{"value":-7}""", ("If-Match", $"\"0\", {created.Headers["ETag"]}"));
-        Answer stale = await PutAsync("""{"value":8}""", ("If-Match", created.Headers["ETag"]));
-        Answer existing = await PutAsync("""{"value":9}""", ("If-Match", "*"));
-        Answer forced = await PutAsync("""{"value":10}""");
+        Response created = await PutAsync("""{"value":5}""", ("If-None-Match", "*"));
+        Response refused = await PutAsync("""{"value":6}""", ("If-None-Match", "*"));
+        Response changed = await PutAsync("""{"value":-7}""", ("If-Match", $"\"0\", {created.Headers["ETag"]}"));
+        Response stale = await PutAsync("""{"value":8}""", ("If-Match", created.Headers["ETag"]));
+        Response existing = await PutAsync("""{"value":9}""", ("If-Match", "*"));
+        Response forced = await PutAsync("""{"value":10}""");
 
         Assert.Equal(["name", "value", "version", "modifiedAt"], created.Expect(200).Json.Select(member => member.Key));
         Assert.Equal($"\"{created.Number("version")}\"", created.Headers["ETag"]);
@@ -210,7 +210,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("\"-1\"")]
     public async Task Only_the_exact_strong_ETag_matches(string tag)
     {
-        Answer created = await PutAsync("""{"value":5}""");
+        Response created = await PutAsync("""{"value":5}""");
 
         (await PutAsync("""{"value":6}""", ("If-Match", string.Format(null, tag, created.Headers["ETag"])))).ExpectProblem(
             412,
@@ -253,7 +253,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Deleted_counter_is_recreated_with_a_higher_version()
     {
-        Answer created = await PutAsync("""{"value":5}""");
+        Response created = await PutAsync("""{"value":5}""");
         (await DeleteAsync(("If-Match", "\"1\""))).ExpectProblem(412, "precondition-failed");
 
         Assert.Empty((await DeleteAsync(("If-Match", created.Headers["ETag"]))).Expect(204).Body);
@@ -274,8 +274,8 @@ public class CounterEndpointTests(ServiceFixture fixture)
             await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/counters/{prefix}.{end}", """{"value":1}""");
         }
 
-        Answer first = await fixture.Caller.GetAsync($"/v1/counters?prefix={prefix}&limit=2");
-        Answer second = await fixture.Caller.GetAsync($"/v1/counters?prefix={prefix}&limit=2&after={first.Expect(200).Text("next")}");
+        Response first = await fixture.Caller.GetAsync($"/v1/counters?prefix={prefix}&limit=2");
+        Response second = await fixture.Caller.GetAsync($"/v1/counters?prefix={prefix}&limit=2&after={first.Expect(200).Text("next")}");
 
         Assert.Equal(["items", "next"], first.Json.Select(member => member.Key));
         Assert.Equal([$"{prefix}.a", $"{prefix}.b"], NamesIn(first));
@@ -306,9 +306,9 @@ public class CounterEndpointTests(ServiceFixture fixture)
     public async Task HEAD_matches_GET_without_a_body()
     {
         await PutAsync("""{"value":5}""");
-        Answer got = await fixture.Caller.GetAsync(_counter);
+        Response got = await fixture.Caller.GetAsync(_counter);
 
-        Answer head = await fixture.Caller.SendAsync(HttpMethod.Head, _counter, null);
+        Response head = await fixture.Caller.SendAsync(HttpMethod.Head, _counter, null);
 
         Assert.Empty(head.Expect(200).Body);
         Assert.Equal(got.Headers["ETag"], head.Headers["ETag"]);
@@ -319,19 +319,19 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Wrong_method_returns_405_with_the_allowed_methods()
     {
-        Answer answer = await fixture.Caller.PostAsync(_counter);
+        Response response = await fixture.Caller.PostAsync(_counter);
 
-        answer.ExpectProblem(405, "method-not-allowed");
-        Assert.Equal(["DELETE", "GET", "HEAD", "PUT"], answer.Headers["Allow"].Split(", ").Order(StringComparer.Ordinal));
+        response.ExpectProblem(405, "method-not-allowed");
+        Assert.Equal(["DELETE", "GET", "HEAD", "PUT"], response.Headers["Allow"].Split(", ").Order(StringComparer.Ordinal));
     }
 
-    private static IEnumerable<string> NamesIn(Answer list) => list.Json["items"]!.AsArray().Select(item => (string)item!["name"]!);
+    private static IEnumerable<string> NamesIn(Response list) => list.Json["items"]!.AsArray().Select(item => (string)item!["name"]!);
 
-    private Task<Answer> PutAsync(string? json, params (string Name, string Value)[] headers) =>
+    private Task<Response> PutAsync(string? json, params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Put, _counter, json, headers);
 
-    private Task<Answer> DeleteAsync(params (string Name, string Value)[] headers) =>
+    private Task<Response> DeleteAsync(params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, _counter, null, headers);
 
-    private Task<Answer> IncrementAsync(string? json = null) => fixture.Caller.PostAsync($"{_counter}/increment", json);
+    private Task<Response> IncrementAsync(string? json = null) => fixture.Caller.PostAsync($"{_counter}/increment", json);
 }

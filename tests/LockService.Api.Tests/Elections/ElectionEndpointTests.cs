@@ -12,7 +12,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Campaign_returns_the_documented_fields_and_the_leader_is_visible()
     {
-        Answer elected = (await PostAsync("campaign", """{"candidate":"node-3","value":{"at":[1,null]},"ttlMs":45000}""")).Expect(200);
+        Response elected = (await PostAsync("campaign", """{"candidate":"node-3","value":{"at":[1,null]},"ttlMs":45000}""")).Expect(200);
 
         Assert.Equal(
             ["name", "candidate", "value", "term", "leaseId", "fencingToken", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
@@ -20,22 +20,22 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
         );
         Assert.Equal(elected.Number("term"), elected.Number("fencingToken"));
         Assert.Equal(45_000, elected.Number("ttlMs"));
-        Answer state = (await fixture.Caller.GetAsync(_election)).Expect(200);
+        Response state = (await fixture.Caller.GetAsync(_election)).Expect(200);
         Assert.Equal(["name", "leader", "candidates"], state.Json.Select(member => member.Key));
         JsonObject leader = state.Json["leader"]!.AsObject();
         Assert.Equal(["candidate", "value", "term", "electedAt", "remainingMs"], leader.Select(member => member.Key));
         Assert.Equal("""{"at":[1,null]}""", leader["value"]!.ToJsonString());
-        Answer lease = (await fixture.Caller.GetAsync($"/v1/leases/{elected.Text("leaseId")}")).Expect(200);
+        Response lease = (await fixture.Caller.GetAsync($"/v1/leases/{elected.Text("leaseId")}")).Expect(200);
         Assert.Equal("election", lease.Text("kind"));
     }
 
     [Fact]
     public async Task Campaign_with_the_current_lease_keeps_leadership_and_updates_the_value()
     {
-        Answer elected = (await PostAsync("campaign", """{"candidate":"node-3","value":1,"ttlMs":600000}""")).Expect(200);
+        Response elected = (await PostAsync("campaign", """{"candidate":"node-3","value":1,"ttlMs":600000}""")).Expect(200);
 
         string again = $$"""{"candidate":"node-3","value":2,"leaseId":"{{elected.Text("leaseId")}}"}""";
-        Answer leading = (await PostAsync("campaign", again)).Expect(200);
+        Response leading = (await PostAsync("campaign", again)).Expect(200);
 
         Assert.Equal(
             (elected.Number("term"), elected.Text("leaseId"), 2),
@@ -52,7 +52,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     public async Task Deposed_leader_gets_lease_lost_and_the_next_candidate_is_elected()
     {
         string lease = (await PostAsync("campaign", """{"candidate":"node-3","ttlMs":600000}""")).Expect(200).Text("leaseId");
-        Task<Answer> next = PostAsync("campaign", """{"candidate":"node-5","waitMs":60000}""");
+        Task<Response> next = PostAsync("campaign", """{"candidate":"node-5","waitMs":60000}""");
         await Eventually.TrueAsync("node-5 stands", async () =>
             (await fixture.Caller.GetAsync(_election)).Json["candidates"]!.AsArray().Count == 1
         );
@@ -66,9 +66,9 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Not_elected_error_names_the_leader()
     {
-        Answer elected = (await PostAsync("campaign", """{"candidate":"node-3"}""")).Expect(200);
+        Response elected = (await PostAsync("campaign", """{"candidate":"node-3"}""")).Expect(200);
 
-        Answer refused = await PostAsync("campaign", """{"candidate":"node-5","waitMs":100}""");
+        Response refused = await PostAsync("campaign", """{"candidate":"node-5","waitMs":100}""");
 
         refused.ExpectProblem(409, "not-elected");
         Assert.Equal(
@@ -83,8 +83,8 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     {
         string lease = (await PostAsync("campaign", """{"candidate":"node-3","value":1}""")).Expect(200).Text("leaseId");
 
-        Answer proclaimed = (await PostAsync("proclaim", $$"""{"leaseId":"{{lease}}","value":"new"}""")).Expect(200);
-        Answer renewed = (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","ttlMs":60000}""")).Expect(200);
+        Response proclaimed = (await PostAsync("proclaim", $$"""{"leaseId":"{{lease}}","value":"new"}""")).Expect(200);
+        Response renewed = (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","ttlMs":60000}""")).Expect(200);
         (await PostAsync("resign", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
 
         Assert.Equal(("new", "new", 60_000), (proclaimed.Text("value"), renewed.Text("value"), renewed.Number("ttlMs")));
@@ -102,11 +102,11 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Get_waits_for_a_leader_with_a_higher_term()
     {
-        Answer first = (await PostAsync("campaign", """{"candidate":"a"}""")).Expect(200);
-        Task<Answer> poll = fixture.Caller.GetAsync($"{_election}?after={first.Number("term")}&waitMs=60000");
+        Response first = (await PostAsync("campaign", """{"candidate":"a"}""")).Expect(200);
+        Task<Response> poll = fixture.Caller.GetAsync($"{_election}?after={first.Number("term")}&waitMs=60000");
         (await PostAsync("resign", $$"""{"leaseId":"{{first.Text("leaseId")}}"}""")).Expect(204);
 
-        Answer second = (await PostAsync("campaign", """{"candidate":"b","waitMs":10000}""")).Expect(200);
+        Response second = (await PostAsync("campaign", """{"candidate":"b","waitMs":10000}""")).Expect(200);
 
         Assert.Equal(second.Number("term"), (long)(await poll).Expect(200).Json["leader"]!["term"]!);
     }
@@ -116,7 +116,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{_election}/events");
         Assert.Equal(["name", "leader", "candidates"], (await events.NextAsync()).Data.Select(member => member.Key));
-        Answer elected = (await PostAsync("campaign", "{\"candidate\":\"node-3\",\"value\":{\r\n\n\"at\":\"a b\"\n}}")).Expect(200);
+        Response elected = (await PostAsync("campaign", "{\"candidate\":\"node-3\",\"value\":{\r\n\n\"at\":\"a b\"\n}}")).Expect(200);
 
         ReceivedEvent first = await events.NextAsync();
         (await PostAsync("proclaim", $$"""{"leaseId":"{{elected.Text("leaseId")}}","value":2}""")).Expect(200);
@@ -142,7 +142,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [InlineData("resign", "{}", "leaseId")]
     public async Task Invalid_request_is_rejected_and_changes_nothing(string verb, string body, string member)
     {
-        Answer refused = await PostAsync(verb, body);
+        Response refused = await PostAsync(verb, body);
 
         refused.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
@@ -160,5 +160,5 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     public async Task Invalid_query_is_rejected(string query) =>
         (await fixture.Caller.GetAsync(_election + query)).ExpectProblem(400, "invalid-request");
 
-    private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_election}/{verb}", body);
+    private Task<Response> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_election}/{verb}", body);
 }

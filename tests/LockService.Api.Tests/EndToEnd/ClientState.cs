@@ -18,8 +18,8 @@ internal sealed class ClientState(string lease, long token, string tag, string m
     internal static async Task<ClientState> TakeAsync(ServiceProcess service)
     {
         var caller = new Caller(service.Http);
-        Answer hold = (await caller.PostAsync("/v1/locks/report/acquire", $$"""{{{LongLease}}}""")).Expect(200);
-        Answer counter = (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":5}""")).Expect(200);
+        Response hold = (await caller.PostAsync("/v1/locks/report/acquire", $$"""{{{LongLease}}}""")).Expect(200);
+        Response counter = (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":5}""")).Expect(200);
         await IncrementOnceAsync(caller);
         return new ClientState(hold.Text("leaseId"), hold.Number("fencingToken"), counter.Headers["ETag"], await FillAsync(caller));
     }
@@ -30,25 +30,27 @@ internal sealed class ClientState(string lease, long token, string tag, string m
     {
         var caller = new Caller(service.Http);
         Assert.Equal("""{"valid":true}""", (await caller.PostAsync("/v1/locks/report/verify", $$"""{"fencingToken":{{token}}}""")).Body);
-        Answer renewed = (await caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}",{{LongLease}}}""")).Expect(200);
+        Response renewed = (await caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}",{{LongLease}}}""")).Expect(200);
         Assert.Equal(token, renewed.Number("fencingToken"));
 
-        Task<Answer> waiting = caller.PostAsync("/v1/locks/report/acquire", $$"""{"waitMs":60000,{{LongLease}}}""");
+        Task<Response> waiting = caller.PostAsync("/v1/locks/report/acquire", $$"""{"waitMs":60000,{{LongLease}}}""");
         await Eventually.TrueAsync("one client is waiting", async () =>
             (await caller.GetAsync("/v1/locks/report")).Number("queueLength") == 1
         );
         (await caller.PostAsync("/v1/locks/report/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
-        Answer next = (await Eventually.CompletesAsync("the waiter has the lock", waiting)).Expect(200);
+        Response next = (await Eventually.CompletesAsync("the waiter has the lock", waiting)).Expect(200);
 
         await IncrementOnceAsync(caller);
-        Answer counter = (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":6}""", ("If-Match", tag))).Expect(200);
+        Response counter = (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":6}""", ("If-Match", tag))).Expect(
+            200
+        );
         (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":7}""", ("If-Match", tag))).Expect(412);
 
         Assert.Equal(
             """{"acked":1,"lost":[]}""",
             (await caller.PostAsync("/v1/queues/mail/ack", $$"""{"leaseIds":["{{message}}"]}""")).Body
         );
-        Answer rest = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"max":10}""")).Expect(200);
+        Response rest = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"max":10}""")).Expect(200);
         Assert.Equal(["second", "third"], rest.Json["messages"]!.AsArray().Select(message => (string)message!["body"]!));
         string leases = string.Join(',', rest.Json["messages"]!.AsArray().Select(message => $"\"{message!["leaseId"]}\""));
         (await caller.PostAsync("/v1/queues/mail/ack", $$"""{"leaseIds":[{{leases}}]}""")).Expect(200);
@@ -67,7 +69,7 @@ internal sealed class ClientState(string lease, long token, string tag, string m
         (
             await caller.PostAsync("/v1/queues/mail/enqueue", """{"messages":[{"body":"first"},{"body":"second"},{"body":"third"}]}""")
         ).Expect(201);
-        Answer first = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":600000}""")).Expect(200);
+        Response first = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":600000}""")).Expect(200);
         return (string)first.Json["messages"]![0]!["leaseId"]!;
     }
 }

@@ -13,7 +13,7 @@ namespace LockService.Api.Tests.EndToEnd;
 [Trait("Category", "Integration")]
 public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks")
 {
-    private const string End = "--end-of-answer--";
+    private const string End = "--end-of-response--";
 
     /// <summary>The PATH for the examples: lockctl and the system's programs.</summary>
     private static readonly string s_path = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
@@ -68,11 +68,11 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         var wrong = new List<string>();
         foreach (DocumentSection section in sections)
         {
-            string[] answers = await RunAsync(section);
-            Assert.True(answers.Length == section.Examples.Count, $"{section.Title} ended early:\n{string.Join('\n', answers)}");
+            string[] responses = await RunAsync(section);
+            Assert.True(responses.Length == section.Examples.Count, $"{section.Title} ended early:\n{string.Join('\n', responses)}");
             wrong.AddRange(
                 section
-                    .Examples.Zip(answers)
+                    .Examples.Zip(responses)
                     .Select(pair => (pair.First.Command, Difference: ShownResponse.Difference(pair.First.Shown, pair.Second)))
                     .Where(pair => pair.Difference.Length > 0)
                     .Select(pair => $"{section.Title}\n{pair.Command}{pair.Difference}\n")
@@ -105,11 +105,11 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         try
         {
             await bash.WaitForExitAsync().WaitAsync(s_deadline, TimeProvider.System);
-            return Answers();
+            return Responses();
         }
         catch (TimeoutException e)
         {
-            string command = section.Examples.ElementAtOrDefault(Answers().Length)?.Command ?? "(a process that an example left running)";
+            string command = section.Examples.ElementAtOrDefault(Responses().Length)?.Command ?? "(a process that an example left running)";
             throw new TimeoutException($"{section.Title} hangs in:\n{command}\nThe output so far:\n{string.Join('\n', output)}", e);
         }
         finally
@@ -118,6 +118,6 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
             Directory.Delete(directory, recursive: true);
         }
 
-        string[] Answers() => [.. string.Join('\n', output).Split(End).Select(answer => answer.Trim()).SkipLast(1)];
+        string[] Responses() => [.. string.Join('\n', output).Split(End).Select(response => response.Trim()).SkipLast(1)];
     }
 }

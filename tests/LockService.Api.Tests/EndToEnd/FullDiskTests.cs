@@ -41,7 +41,7 @@ public sealed class FullDiskTests : IAsyncLifetime
 
         Assert.True(await IsDiskFullAsync(caller));
         Assert.Equal("disk-full", (await caller.GetAsync("/readyz")).Expect(200).Text("status"));
-        Answer rejection = (await caller.PostAsync("/v1/locks/other/acquire", LongLease)).Expect(429);
+        Response rejection = (await caller.PostAsync("/v1/locks/other/acquire", LongLease)).Expect(429);
         Assert.Contains("disk of the embedded store is full", rejection.Text("detail"), StringComparison.Ordinal);
         Assert.DoesNotContain("ZooKeeper", rejection.Body, StringComparison.Ordinal);
 
@@ -52,7 +52,7 @@ public sealed class FullDiskTests : IAsyncLifetime
         }
 
         (await caller.PostAsync("/v1/locks/report/release", leaseBody, ("Idempotency-Key", "release"))).Expect(204);
-        Answer message = (await caller.PostAsync("/v1/queues/mail/dequeue", "{}")).Expect(200);
+        Response message = (await caller.PostAsync("/v1/queues/mail/dequeue", "{}")).Expect(200);
         (await caller.PostAsync("/v1/queues/mail/ack", $$"""{"leaseIds":["{{message.Json["messages"]![0]!["leaseId"]}}"]}""")).Expect(200);
         foreach (string path in new[] { "/v1/counters/orders", "/v1/config/colour", "/v1/queues/mail" })
         {

@@ -1,4 +1,3 @@
-using LockService.Api.Tests.Access;
 using LockService.Testing;
 using Xunit;
 

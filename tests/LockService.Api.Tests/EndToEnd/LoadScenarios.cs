@@ -20,7 +20,7 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
         {
             while (Interlocked.Increment(ref next) <= cycles)
             {
-                Answer grant = await cluster[client]
+                Response grant = await cluster[client]
                     .PostAsync(
                         "/v1/locks/hot/acquire",
                         new
@@ -33,7 +33,7 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
                 Assert.True(grant.Status == HttpStatusCode.OK, $"acquire: {grant}");
                 witness.Enter(grant.Number("fencingToken"));
                 witness.Leave();
-                Answer released = await cluster[client + 1].PostAsync("/v1/locks/hot/release", new { leaseId = grant.Text("leaseId") });
+                Response released = await cluster[client + 1].PostAsync("/v1/locks/hot/release", new { leaseId = grant.Text("leaseId") });
                 Assert.True(released.Status == HttpStatusCode.NoContent, $"release: {released}");
             }
         });
@@ -49,9 +49,9 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
         {
             while (Interlocked.Increment(ref next) <= increments)
             {
-                Answer answer = await cluster[client].PostAsync("/v1/counters/hot/increment", new { });
-                Assert.True(answer.Status == HttpStatusCode.OK, $"increment: {answer}");
-                Assert.True(values.TryAdd(answer.Number("value"), client), $"{answer} was given to two callers");
+                Response response = await cluster[client].PostAsync("/v1/counters/hot/increment", new { });
+                Assert.True(response.Status == HttpStatusCode.OK, $"increment: {response}");
+                Assert.True(values.TryAdd(response.Number("value"), client), $"{response} was given to two callers");
             }
         });
 
@@ -73,14 +73,14 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
                 switch (client % 3)
                 {
                     case 0:
-                        Answer incremented = await cluster[client].PostAsync("/v1/counters/survivor/increment", new { });
+                        Response incremented = await cluster[client].PostAsync("/v1/counters/survivor/increment", new { });
                         Expect(incremented, HttpStatusCode.OK);
                         Interlocked.Add(ref acknowledged, incremented.Status == HttpStatusCode.OK ? 1 : 0);
                         Interlocked.Add(ref unknown, incremented.Status == HttpStatusCode.GatewayTimeout ? 1 : 0);
                         break;
                     case 1:
                         string body = string.Create(CultureInfo.InvariantCulture, $"{client}-{i}");
-                        Answer sent = await cluster[client].PostAsync("/v1/queues/survivor/enqueue", new { body });
+                        Response sent = await cluster[client].PostAsync("/v1/queues/survivor/enqueue", new { body });
                         Expect(sent, HttpStatusCode.Created);
                         (sent.Status == HttpStatusCode.Created ? enqueued : maybeEnqueued).TryAdd(
                             body,
@@ -88,7 +88,7 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
                         );
                         break;
                     default:
-                        Answer grant = await cluster[client]
+                        Response grant = await cluster[client]
                             .PostAsync("/v1/locks/survivor/acquire", new { ttlMs = 10_000, waitMs = 2_000 });
                         Expect(grant, HttpStatusCode.OK, HttpStatusCode.Conflict);
                         if (grant.Status == HttpStatusCode.OK)
@@ -136,7 +136,7 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
     {
         while (true)
         {
-            Answer released = await cluster[client + 1].PostAsync("/v1/locks/survivor/release", new { leaseId });
+            Response released = await cluster[client + 1].PostAsync("/v1/locks/survivor/release", new { leaseId });
             Expect(released, HttpStatusCode.NoContent, HttpStatusCode.Gone);
             if (released.Status is HttpStatusCode.NoContent or HttpStatusCode.Gone)
             {
@@ -150,7 +150,7 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
         var delivered = new HashSet<string>();
         while (true)
         {
-            Answer batch = await cluster.Two.PostAsync("/v1/queues/survivor/dequeue", new { max = 100, leaseMs = 60_000 });
+            Response batch = await cluster.Two.PostAsync("/v1/queues/survivor/dequeue", new { max = 100, leaseMs = 60_000 });
             Assert.Equal(HttpStatusCode.OK, batch.Status);
             string[] leaseIds = [.. batch.Json["messages"]!.AsArray().Select(message => (string)message!["leaseId"]!)];
             if (leaseIds.Length == 0)
@@ -170,10 +170,10 @@ internal sealed class LoadScenarios<TService>(Cluster<TService> cluster)
         Assert.Empty(delivered.Except(enqueued.Keys).Except(maybeEnqueued.Where(m => m.Value == 1).Select(m => m.Key)));
     }
 
-    private static void Expect(Answer answer, params HttpStatusCode[] statuses) =>
+    private static void Expect(Response response, params HttpStatusCode[] statuses) =>
         Assert.True(
-            statuses.Contains(answer.Status) || answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
-            answer.ToString()
+            statuses.Contains(response.Status) || response.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
+            response.ToString()
         );
 
     private static Task ForClientsAsync(Func<int, Task> client) => Task.WhenAll(Enumerable.Range(0, Clients).Select(client));

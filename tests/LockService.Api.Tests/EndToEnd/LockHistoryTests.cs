@@ -92,7 +92,7 @@ public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3,
     {
         foreach (string name in workload.Names)
         {
-            Answer state = await Cluster.One.GetAsync($"/v1/locks/{name}");
+            Response state = await Cluster.One.GetAsync($"/v1/locks/{name}");
             if (state.Status != HttpStatusCode.OK || (bool)state.Json["held"]! || state.Number("queueLength") > 0)
             {
                 return false;

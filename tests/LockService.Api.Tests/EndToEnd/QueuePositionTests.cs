@@ -27,11 +27,11 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         string held = (await Cluster.Two.PostAsync(path, With(body, "ttlMs", 600_000))).Expect(200).Text("leaseId");
         using TcpClient broken = await AskAsync(path, With(body, "waitMs", 60_000), "k");
         string original = await WaitForWaitersAsync(folder, 1);
-        Task<Answer> behind = Cluster.Two.PostAsync(path, With(body, "waitMs", 60_000));
+        Task<Response> behind = Cluster.Two.PostAsync(path, With(body, "waitMs", 60_000));
         await WaitForWaitersAsync(folder, 2);
 
         broken.Close();
-        Task<Answer> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(
+        Task<Response> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(
             path,
             With(body, "waitMs", 60_000).ToJsonString(),
             ("Idempotency-Key", "k")
@@ -41,7 +41,7 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         );
         await ReleaseAsync(folder, held);
 
-        Answer granted = (await Eventually.CompletesAsync("the waiter gets the lock", again)).Expect(200);
+        Response granted = (await Eventually.CompletesAsync("the waiter gets the lock", again)).Expect(200);
         Assert.False(behind.IsCompleted, "a waiter was served out of order");
         await ReleaseAsync(folder, granted.Text("leaseId"));
         (await Eventually.CompletesAsync("the next waiter is served", behind)).Expect(200);
@@ -56,7 +56,7 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         string original = await WaitForWaitersAsync("locks", 1);
         using TcpClient unkeyed = await AskAsync(path, With("{}", "waitMs", 60_000), key: null);
         await WaitForWaitersAsync("locks", 2);
-        Task<Answer> behind = Cluster.Two.PostAsync(path, new { waitMs = 60_000, ttlMs = 600_000 });
+        Task<Response> behind = Cluster.Two.PostAsync(path, new { waitMs = 60_000, ttlMs = 600_000 });
         await WaitForWaitersAsync("locks", 3);
 
         keyed.Close();
@@ -80,14 +80,14 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         string held = (await Cluster.Two.PostAsync(path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
         await using ServiceProcess stopping = await ServiceProcess.StartPatientAsync(Cluster.ZooKeeper.ConnectString);
         await stopping.ReadyAsync();
-        Task<Answer> cut = new Caller(stopping.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        Task<Response> cut = new Caller(stopping.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
         string original = await WaitForWaitersAsync("locks", 1);
-        Task<Answer> behind = Cluster.Two.PostAsync(path, new { waitMs = 120_000 });
+        Task<Response> behind = Cluster.Two.PostAsync(path, new { waitMs = 120_000 });
         await WaitForWaitersAsync("locks", 2);
 
         await stopping.TerminateAsync();
         (await Eventually.CompletesAsync("the waiter gets an error", cut)).ExpectProblem(503, "draining");
-        Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        Task<Response> again = new Caller(Cluster.Two.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
         await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
             await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != original
         );
@@ -108,20 +108,20 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         await using ServiceProcess frozen = await ServiceProcess.StartPatientAsync(Cluster.ZooKeeper.ConnectString);
         await frozen.ReadyAsync();
         using var impatient = new HttpClient { BaseAddress = frozen.Address, Timeout = TimeSpan.FromSeconds(10) };
-        Task<Answer> silent = new Caller(impatient).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        Task<Response> silent = new Caller(impatient).PostAsync(path, Body, ("Idempotency-Key", "k"));
         string original = await WaitForWaitersAsync("locks", 1);
-        Task<Answer> behind = Cluster.Two.PostAsync(path, new { waitMs = 120_000 });
+        Task<Response> behind = Cluster.Two.PostAsync(path, new { waitMs = 120_000 });
         await WaitForWaitersAsync("locks", 2);
 
         await frozen.FreezeAsync();
         await Assert.ThrowsAsync<TaskCanceledException>(() => silent);
-        Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        Task<Response> again = new Caller(Cluster.Two.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
         await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
             await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != original
         );
         await ReleaseAsync("locks", held);
 
-        Answer granted = (await Eventually.CompletesAsync("the waiter gets the lock", again)).Expect(200);
+        Response granted = (await Eventually.CompletesAsync("the waiter gets the lock", again)).Expect(200);
         Assert.False(behind.IsCompleted, "a waiter was served out of order");
         await frozen.KillAsync();
         await ReleaseAsync("locks", granted.Text("leaseId"));

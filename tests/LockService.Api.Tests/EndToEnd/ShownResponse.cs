@@ -37,55 +37,57 @@ internal static partial class ShownResponse
     ];
 
     /// <returns>A description of the differences, or an empty string if there are none.</returns>
-    internal static string Difference(string shown, string answer)
+    internal static string Difference(string shown, string response)
     {
         if (shown.Length == 0)
         {
-            return answer.Contains("/problems/", StringComparison.Ordinal) ? $"the page shows no error, but the response is: {answer}" : "";
+            return response.Contains("/problems/", StringComparison.Ordinal)
+                ? $"the page shows no error, but the response is: {response}"
+                : "";
         }
 
-        if (!shown.StartsWith('{') || !answer.StartsWith('{'))
+        if (!shown.StartsWith('{') || !response.StartsWith('{'))
         {
-            return shown == answer ? "" : $"shown:  {shown}\nactual: {answer}";
+            return shown == response ? "" : $"shown:  {shown}\nactual: {response}";
         }
 
         string complete = MoreMembers().Replace(shown, $"\"{More}\":0");
         string difference = Difference(
             "",
             JsonSerializer.Deserialize<JsonElement>(complete),
-            JsonSerializer.Deserialize<JsonElement>(answer)
+            JsonSerializer.Deserialize<JsonElement>(response)
         );
-        return difference.Length == 0 ? "" : $"{difference}\nshown:  {shown}\nactual: {answer}";
+        return difference.Length == 0 ? "" : $"{difference}\nshown:  {shown}\nactual: {response}";
     }
 
-    private static string Difference(string at, JsonElement shown, JsonElement answer)
+    private static string Difference(string at, JsonElement shown, JsonElement response)
     {
-        if (shown.ValueKind != answer.ValueKind)
+        if (shown.ValueKind != response.ValueKind)
         {
-            return $"{at}: expected {shown.ValueKind}, but got {answer.ValueKind}. ";
+            return $"{at}: expected {shown.ValueKind}, but got {response.ValueKind}. ";
         }
 
         switch (shown.ValueKind)
         {
             case JsonValueKind.Object:
                 string[] names = [.. shown.EnumerateObject().Select(member => member.Name).Where(name => name != More)];
-                string[] answered = [.. answer.EnumerateObject().Select(member => member.Name)];
+                string[] answered = [.. response.EnumerateObject().Select(member => member.Name)];
                 bool complete = !shown.TryGetProperty(More, out _);
                 return (complete ? !names.SequenceEqual(answered) : names.Except(answered).Any())
                     ? $"{at}: expected the fields {string.Join(',', names)}, but got {string.Join(',', answered)}. "
-                    : string.Concat(names.Select(name => Difference($"{at}/{name}", shown.GetProperty(name), answer.GetProperty(name))));
+                    : string.Concat(names.Select(name => Difference($"{at}/{name}", shown.GetProperty(name), response.GetProperty(name))));
             case JsonValueKind.Array:
-                return shown.GetArrayLength() != answer.GetArrayLength()
-                    ? $"{at}: expected {shown.GetArrayLength()} items, but got {answer.GetArrayLength()}. "
+                return shown.GetArrayLength() != response.GetArrayLength()
+                    ? $"{at}: expected {shown.GetArrayLength()} items, but got {response.GetArrayLength()}. "
                     : string.Concat(
                         shown
                             .EnumerateArray()
-                            .Zip(answer.EnumerateArray())
+                            .Zip(response.EnumerateArray())
                             .Select((pair, i) => Difference($"{at}/{i}", pair.First, pair.Second))
                     );
             default:
-                bool same = shown.GetRawText() == answer.GetRawText() || s_volatile.Overlaps(at.Split('/'));
-                return same ? "" : $"{at}: expected {shown}, but got {answer}. ";
+                bool same = shown.GetRawText() == response.GetRawText() || s_volatile.Overlaps(at.Split('/'));
+                return same ? "" : $"{at}: expected {shown}, but got {response}. ";
         }
     }
 

@@ -5,7 +5,7 @@ namespace LockService.Api.Tests.EndToEnd;
 /// <summary>Shows that the comparison detects incorrect documentation.</summary>
 public sealed class ShownResponseTests
 {
-    private const string Answer = """{"name":"a","leaseId":"x1","holders":[{"owner":"ann","remainingMs":1}],"code":"/problems/a"}""";
+    private const string Response = """{"name":"a","leaseId":"x1","holders":[{"owner":"ann","remainingMs":1}],"code":"/problems/a"}""";
 
     [Theory]
     [InlineData("")]
@@ -17,11 +17,11 @@ public sealed class ShownResponseTests
     [InlineData("""{"holders":[], …}""")]
     [InlineData("""{"holders":[{"owner":"ann"}], …}""")]
     [InlineData("""{"holders":[{"owner":"bob", …}], …}""")]
-    public void Difference_is_detected(string shown) => Assert.NotEmpty(ShownResponse.Difference(shown, Answer));
+    public void Difference_is_detected(string shown) => Assert.NotEmpty(ShownResponse.Difference(shown, Response));
 
     [Theory]
     [InlineData("""{"name":"a", …}""")]
     [InlineData("""{"leaseId":"y…","holders":[{"owner":"ann","remainingMs":2}], …}""")]
-    [InlineData(Answer)]
-    public void Volatile_values_are_ignored(string shown) => Assert.Empty(ShownResponse.Difference(shown, Answer));
+    [InlineData(Response)]
+    public void Volatile_values_are_ignored(string shown) => Assert.Empty(ShownResponse.Difference(shown, Response));
 }

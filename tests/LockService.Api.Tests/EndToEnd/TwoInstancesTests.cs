@@ -11,13 +11,13 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
     [Fact]
     public async Task Lease_from_one_instance_is_renewed_and_released_on_the_other()
     {
-        Answer grant = await Cluster.One.PostAsync("/v1/locks/report/acquire", new { ttlMs = 30_000 });
+        Response grant = await Cluster.One.PostAsync("/v1/locks/report/acquire", new { ttlMs = 30_000 });
         Assert.Equal(HttpStatusCode.OK, grant.Status);
         string leaseId = grant.Text("leaseId");
 
-        Answer renewed = await Cluster.Two.PostAsync("/v1/locks/report/renew", new { leaseId });
+        Response renewed = await Cluster.Two.PostAsync("/v1/locks/report/renew", new { leaseId });
         Assert.Equal((HttpStatusCode.OK, grant.Number("fencingToken")), (renewed.Status, renewed.Number("fencingToken")));
-        Answer released = await Cluster.Two.PostAsync("/v1/locks/report/release", new { leaseId });
+        Response released = await Cluster.Two.PostAsync("/v1/locks/report/release", new { leaseId });
         Assert.Equal(HttpStatusCode.NoContent, released.Status);
 
         Assert.Equal(HttpStatusCode.OK, (await Cluster.One.PostAsync("/v1/locks/report/acquire", new { })).Status);
@@ -29,9 +29,9 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
     {
         string kept = (await Cluster.One.PostAsync("/v1/locks/kept/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
-        Task<Answer> dying = Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
+        Task<Response> dying = Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
         await QueueIsAsync("contended", 1);
-        Task<Answer> surviving = Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
+        Task<Response> surviving = Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
         await QueueIsAsync("contended", 2);
 
         await Cluster.One.KillAsync();
@@ -41,7 +41,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
         await QueueIsAsync("contended", 1);
         Assert.False(surviving.IsCompleted, "the waiter took the lock from its holder");
         (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Expect(204);
-        Answer served = await Eventually.CompletesAsync("the next waiter elsewhere is served", surviving);
+        Response served = await Eventually.CompletesAsync("the next waiter elsewhere is served", surviving);
         Assert.Equal(HttpStatusCode.OK, served.Status);
     }
 
@@ -68,7 +68,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
     public async Task Stopped_instance_responds_to_its_waiters_and_exits_cleanly()
     {
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
-        Task<Answer>[] waiting =
+        Task<Response>[] waiting =
         [
             .. Enumerable.Range(0, 50).Select(_ => Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 })),
         ];
@@ -76,8 +76,10 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
 
         await Cluster.One.TerminateAsync();
 
-        Answer[] answers = await Eventually.CompletesAsync("all waiters get a response", Task.WhenAll(waiting));
-        Assert.All(answers, answer => Assert.Equal((HttpStatusCode.ServiceUnavailable, "draining"), (answer.Status, answer.Text("code"))));
+        Response[] responses = await Eventually.CompletesAsync("all waiters get a response", Task.WhenAll(waiting));
+        Assert.All(responses, response =>
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, "draining"), (response.Status, response.Text("code")))
+        );
         Assert.Equal(0, await Eventually.CompletesAsync("the process exits", Cluster.One.Exited));
         await QueueIsAsync("contended", 0);
         Assert.Equal(HttpStatusCode.NoContent, (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Status);

@@ -40,7 +40,7 @@ public sealed class ForwardedAddressTests
     /// <summary>Acquires a lock without naming an owner, so that the owner is the client's address.</summary>
     private static async Task<string> OwnerAsync(Caller caller, string forwarded)
     {
-        Answer granted = await caller.PostAsync("/v1/locks/a/acquire", null, ("X-Forwarded-For", forwarded));
+        Response granted = await caller.PostAsync("/v1/locks/a/acquire", null, ("X-Forwarded-For", forwarded));
         return granted.Expect(200).Text("owner");
     }
 }

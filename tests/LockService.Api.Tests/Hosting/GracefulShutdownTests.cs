@@ -27,7 +27,7 @@ public sealed class GracefulShutdownTests() : ClusterTests(1, "--LockService:Dra
         Task stopped = service.DisposeAsync().AsTask();
 
         await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await caller.GetAsync("/readyz")).Status == 503);
-        Answer ready = await caller.GetAsync("/readyz");
+        Response ready = await caller.GetAsync("/readyz");
         ready.ExpectProblem(503, "draining");
         Assert.Equal("1", ready.Headers["Retry-After"]);
         (await caller.GetAsync("/healthz")).ExpectProblem(503, "draining");
@@ -45,14 +45,14 @@ public sealed class GracefulShutdownTests() : ClusterTests(1, "--LockService:Dra
         });
         await stopped;
 
-        async Task<Answer> UseAsync(string name)
+        async Task<Response> UseAsync(string name)
         {
-            Answer lease = (await caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""")).Expect(200);
+            Response lease = (await caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""")).Expect(200);
             (await caller.PostAsync($"/v1/locks/{name}/release", $$"""{"leaseId":"{{lease.Json["leaseId"]}}"}""")).Expect(204);
             (await caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
             (await caller.PostAsync($"/v1/counters/{name}/increment")).Expect(200);
             (await caller.PostAsync($"/v1/queues/{name}/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
-            Answer dequeued = await caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""");
+            Response dequeued = await caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""");
             Assert.Single(dequeued.Expect(200).Json["messages"]!.AsArray());
             Assert.Empty((await caller.PostAsync($"/v1/queues/{name}/dequeue")).Expect(200).Json["messages"]!.AsArray());
             (await caller.PostAsync($"/v1/groups/{name}/join", """{"member":"a"}""")).Expect(200);
@@ -64,16 +64,16 @@ public sealed class GracefulShutdownTests() : ClusterTests(1, "--LockService:Dra
     public async Task Waiters_get_503_and_leave_no_znodes()
     {
         (await Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
-        Task<Answer> waiting = Caller.PostAsync("/v1/locks/a/acquire", """{"waitMs":60000}""");
+        Task<Response> waiting = Caller.PostAsync("/v1/locks/a/acquire", """{"waitMs":60000}""");
         await Eventually.TrueAsync("one client is waiting", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
 
         long start = TimeProvider.System.GetTimestamp();
         await Cluster.One.TerminateAsync();
-        Answer answer = await Eventually.CompletesAsync("the waiter gets a response", waiting);
+        Response response = await Eventually.CompletesAsync("the waiter gets a response", waiting);
         int exit = await Eventually.CompletesAsync("the service ends", Cluster.One.Exited);
 
-        answer.ExpectProblem(503, "draining");
-        Assert.Equal(("1", 100), (answer.Headers["Retry-After"], answer.Number("retryAfterMs")));
+        response.ExpectProblem(503, "draining");
+        Assert.Equal(("1", 100), (response.Headers["Retry-After"], response.Number("retryAfterMs")));
         Assert.Equal(0, exit);
         // Far less than the waiter's timeout.
         Assert.True(TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(30));

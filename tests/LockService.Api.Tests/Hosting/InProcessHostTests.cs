@@ -81,7 +81,7 @@ public sealed class InProcessHostTests : IDisposable
             );
             string[] lines = request.Split('\n');
             string path = lines.Single(line => line.StartsWith("POST ", StringComparison.Ordinal))["POST ".Length..];
-            Answer response = await caller.PostAsync(path, lines.SingleOrDefault(line => line.StartsWith('{')));
+            Response response = await caller.PostAsync(path, lines.SingleOrDefault(line => line.StartsWith('{')));
 
             Assert.True(response.Status < HttpStatusCode.MultipleChoices, $"{path}: {response.Body}");
             calls.Add(path.Split('/')[^1]);

@@ -43,7 +43,7 @@ public sealed class RestoreTests : IDisposable
         await using InProcessService before = await StartAsync(old);
         var caller = new Caller(before.Http);
         Assert.InRange((int)(await caller.SendAsync(HttpMethod.Put, "/v1/semaphores/pool", """{"limit":1}""")).Status, 200, 204);
-        Answer[] grants = await AcquireAllAsync();
+        Response[] grants = await AcquireAllAsync();
         (await caller.PostAsync("/v1/groups/team/join", """{"member":"worker","ttlMs":600000}""")).Expect(200);
         (await caller.PostAsync("/v1/queues/mail/enqueue", """{"body":1}""")).Expect(201);
         (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":600000}""")).Expect(200);
@@ -58,14 +58,17 @@ public sealed class RestoreTests : IDisposable
         await using InProcessService after = await StartAsync(restored);
         caller = new Caller(after.Http);
 
-        Answer verified = await caller.PostAsync("/v1/locks/report/verify", $$"""{"fencingToken":{{grants[0].Number("fencingToken")}}}""");
+        Response verified = await caller.PostAsync(
+            "/v1/locks/report/verify",
+            $$"""{"fencingToken":{{grants[0].Number("fencingToken")}}}"""
+        );
         Assert.False((bool)verified.Json["valid"]!);
         Assert.DoesNotContain("worker", (await caller.GetAsync("/v1/groups/team")).Body, StringComparison.Ordinal);
         Assert.Equal(0, (await caller.GetAsync("/v1/queues/mail")).Number("leased"));
         Assert.Single((await caller.PostAsync("/v1/queues/mail/dequeue", """{"waitMs":60000}""")).Json["messages"]!.AsArray());
         Assert.All(await AcquireAllAsync(), grant => Assert.DoesNotContain(grants, lost => lost.Text("leaseId") == grant.Text("leaseId")));
 
-        Task<Answer[]> AcquireAllAsync() =>
+        Task<Response[]> AcquireAllAsync() =>
             Task.WhenAll(acquires.Select(async call => (await caller.PostAsync($"/v1/{call.Path}", call.Body)).Expect(200)));
     }
 

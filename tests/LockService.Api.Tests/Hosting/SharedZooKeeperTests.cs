@@ -62,14 +62,14 @@ public sealed class SharedZooKeeperTests(SharedZooKeeperTests.Server zooKeeper) 
 
         // Each of these fits, but not two in one transaction.
         string message = $$"""{"body":"{{new string('x', 130_000)}}"}""";
-        Answer[] others = await Task.WhenAll(
+        Response[] others = await Task.WhenAll(
             Enumerable
                 .Range(0, 4)
                 .SelectMany(i =>
-                    (Task<Answer>[])[PutAsync(service, $"k{i}", 200_000), service.Caller.PostAsync("/v1/queues/q/enqueue", message)]
+                    (Task<Response>[])[PutAsync(service, $"k{i}", 200_000), service.Caller.PostAsync("/v1/queues/q/enqueue", message)]
                 )
         );
-        Assert.All(others, answer => Assert.True((int)answer.Status < 300, answer.Body));
+        Assert.All(others, response => Assert.True((int)response.Status < 300, response.Body));
         Assert.DoesNotContain("No connection to ZooKeeper", service.Log, StringComparison.Ordinal);
         Assert.Contains("jute.maxbuffer", Assert.Single(ErrorsOf(service)), StringComparison.Ordinal);
     }
@@ -99,18 +99,18 @@ public sealed class SharedZooKeeperTests(SharedZooKeeperTests.Server zooKeeper) 
                 "semaphores/new/acquire" => """{"limit":2}""",
                 _ => null,
             };
-            Answer rejected = (await service.Caller.PostAsync($"/v1/{path}", body)).ExpectProblem(429, "quota-exceeded");
+            Response rejected = (await service.Caller.PostAsync($"/v1/{path}", body)).ExpectProblem(429, "quota-exceeded");
             Assert.Contains("hard quota", rejected.Body, StringComparison.Ordinal);
         }
 
         (await service.Caller.GetAsync("/v1/counters/old")).Expect(200);
         (await service.Caller.PostAsync("/v1/locks/held/renew", lease)).Expect(200);
-        Answer released = await service.Caller.PostAsync("/v1/locks/held/release", lease);
+        Response released = await service.Caller.PostAsync("/v1/locks/held/release", lease);
         Assert.True((int)released.Status < 300, released.Body);
         Assert.Contains("setquota", Assert.Single(ErrorsOf(service)), StringComparison.Ordinal);
     }
 
-    private static Task<Answer> PutAsync(InProcessService service, string key, int bytes) =>
+    private static Task<Response> PutAsync(InProcessService service, string key, int bytes) =>
         service.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{key}", $"\"{new string('x', bytes)}\"");
 
     private static IEnumerable<string> ErrorsOf(InProcessService service) =>

@@ -13,13 +13,13 @@ public sealed class ZooKeeperOutageTests() : InProcessClusterTests(1, "--LockSer
         await Cluster.ZooKeeper.StopAsync();
         await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
 
-        Answer refused = await Caller.PostAsync("/v1/locks/a/acquire");
+        Response refused = await Caller.PostAsync("/v1/locks/a/acquire");
         refused.ExpectProblem(503, "store-unavailable");
         Assert.EndsWith(" The request was not applied.", (string)refused.Json["detail"]!, StringComparison.Ordinal);
         Assert.Equal("1", refused.Headers["Retry-After"]);
         (await Caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
         (await Caller.GetAsync("/livez")).Expect(200);
-        Answer status = await Caller.GetAsync("/v1/status");
+        Response status = await Caller.GetAsync("/v1/status");
         Assert.Equal("connecting", (string)status.Expect(200).Json["zooKeeper"]!["state"]!);
 
         await Cluster.ZooKeeper.StartAsync();

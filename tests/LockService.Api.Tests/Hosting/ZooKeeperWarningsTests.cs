@@ -23,9 +23,9 @@ public sealed class ZooKeeperWarningsTests
     [InlineData("Zookeeper version: 3.10.0, built on 2027-01-01 00:00 UTC\n", null)]
     [InlineData("srvr is not executed because it is not in the whitelist.\n", null)]
     [InlineData("", null)]
-    public async Task Server_before_3_9_4_is_reported_with_its_version(string answer, string? warned)
+    public async Task Server_before_3_9_4_is_reported_with_its_version(string response, string? warned)
     {
-        IReadOnlyList<FakeLogRecord> lines = await CheckAsync(srvr: answer, envi: "");
+        IReadOnlyList<FakeLogRecord> lines = await CheckAsync(srvr: response, envi: "");
 
         Assert.Equal(warned is null ? [] : [LogLevel.Warning], lines.Select(line => line.Level));
         Assert.All(lines, line => Assert.Matches($@"at 127\.0\.0\.1:\d+ is version {warned}\.", line.Message));
@@ -35,9 +35,9 @@ public sealed class ZooKeeperWarningsTests
     [InlineData("Environment:\nos.memory.free=20MB\nos.memory.max=247MB\nos.memory.total=61MB\n", true)]
     [InlineData("Environment:\nos.memory.free=20MB\nos.memory.max=455MB\nos.memory.total=61MB\n", false)]
     [InlineData("envi is not executed because it is not in the whitelist.\n", false)]
-    public async Task Heap_clearly_below_the_setting_is_reported(string answer, bool isReported)
+    public async Task Heap_clearly_below_the_setting_is_reported(string response, bool isReported)
     {
-        IReadOnlyList<FakeLogRecord> lines = await CheckAsync(srvr: "", envi: answer);
+        IReadOnlyList<FakeLogRecord> lines = await CheckAsync(srvr: "", envi: response);
 
         Assert.Equal(isReported ? [LogLevel.Warning] : [], lines.Select(line => line.Level));
         Assert.All(lines, line =>
@@ -95,13 +95,13 @@ public sealed class ZooKeeperWarningsTests
         );
 
         await warnings.StartAsync(CancellationToken.None);
-        foreach ((string command, string answer) in new[] { ("srvr", srvr), ("envi", envi) })
+        foreach ((string command, string response) in new[] { ("srvr", srvr), ("envi", envi) })
         {
             using TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync());
             byte[] asked = new byte[4];
             await client.GetStream().ReadExactlyAsync(asked);
             Assert.Equal(command, Encoding.ASCII.GetString(asked));
-            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer));
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(response));
         }
 
         await Eventually.CompletesAsync("the responses are read", warnings.ExecuteTask!);

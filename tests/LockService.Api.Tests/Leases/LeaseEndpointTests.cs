@@ -19,11 +19,11 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lock_list_has_the_documented_fields()
     {
-        Answer granted = (await AcquireAsync("""{"owner":"me","metadata":{"job":"42"}}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"owner":"me","metadata":{"job":"42"}}""")).Expect(200);
         await fixture.Caller.PostAsync($"{Lock}.2/acquire");
 
-        Answer page = await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}&limit=1");
-        Answer next = await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}&after={_name}");
+        Response page = await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}&limit=1");
+        Response next = await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}&after={_name}");
 
         Assert.Equal(["items", "next"], page.Expect(200).Json.Select(member => member.Key));
         Assert.Equal(_name, page.Text("next"));
@@ -51,11 +51,11 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Holder_is_verified_by_token_or_lease_id()
     {
-        Answer granted = (await AcquireAsync()).Expect(200);
+        Response granted = (await AcquireAsync()).Expect(200);
 
-        Answer byToken = await VerifyAsync($$"""{"fencingToken":{{granted.Number("fencingToken")}}}""");
-        Answer byLease = await VerifyAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
-        Answer wrong = await VerifyAsync($$"""{"fencingToken":{{granted.Number("fencingToken") - 1}}}""");
+        Response byToken = await VerifyAsync($$"""{"fencingToken":{{granted.Number("fencingToken")}}}""");
+        Response byLease = await VerifyAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
+        Response wrong = await VerifyAsync($$"""{"fencingToken":{{granted.Number("fencingToken") - 1}}}""");
 
         Assert.Equal("""{"valid":true}""", byToken.Expect(200).Body);
         Assert.Equal("""{"valid":true}""", byLease.Expect(200).Body);
@@ -81,10 +81,10 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_lookup_returns_the_documented_fields_until_the_lease_ends()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"me","metadata":{"job":"42"}}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"me","metadata":{"job":"42"}}""")).Expect(200);
         string path = $"/v1/leases/{granted.Text("leaseId")}";
 
-        Answer lease = await fixture.Caller.GetAsync(path);
+        Response lease = await fixture.Caller.GetAsync(path);
 
         Assert.Equal(
             ["kind", "name", "owner", "mode", "fencingToken", "remainingMs", "ttlMs", "acquiredAt", "metadata"],
@@ -127,7 +127,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_ids_are_not_logged()
     {
-        Answer granted = (await AcquireAsync()).Expect(200);
+        Response granted = (await AcquireAsync()).Expect(200);
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}");
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}/none");
 
@@ -153,10 +153,10 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_with_the_current_lease_id_returns_the_same_lease()
     {
-        Answer granted = (await AcquireAsync("""{"owner":"me"}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"owner":"me"}""")).Expect(200);
         string lease = granted.Text("leaseId");
 
-        Answer again = await AcquireAsync($$"""{"leaseId":"{{lease}}","ttlMs":60000}""");
+        Response again = await AcquireAsync($$"""{"leaseId":"{{lease}}","ttlMs":60000}""");
 
         Assert.Equal(granted.Json.Select(member => member.Key), again.Expect(200).Json.Select(member => member.Key));
         Assert.Equal(
@@ -172,9 +172,9 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Ttl_is_capped_by_the_maximum_hold_time()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":90000,"maxHoldMs":50000}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"ttlMs":90000,"maxHoldMs":50000}""")).Expect(200);
 
-        Answer renewed = await fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""");
+        Response renewed = await fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""");
 
         Assert.Equal(50_000, granted.Number("ttlMs"));
         Assert.InRange(renewed.Expect(200).Number("ttlMs"), 1, 50_000);
@@ -183,15 +183,15 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lock_held_error_lists_all_holders_and_the_queue_length()
     {
-        Answer[] held =
+        Response[] held =
         [
             await AcquireAsync("""{"mode":"shared","owner":"a","ttlMs":60000}"""),
             await AcquireAsync("""{"mode":"shared","owner":"b","ttlMs":40000}"""),
         ];
-        Task<Answer> waiting = AcquireAsync("""{"waitMs":60000}""");
+        Task<Response> waiting = AcquireAsync("""{"waitMs":60000}""");
         await Eventually.TrueAsync("one client is waiting", async () => (await fixture.Caller.GetAsync(Lock)).Number("queueLength") == 1);
 
-        Answer refused = await AcquireAsync();
+        Response refused = await AcquireAsync();
 
         refused.ExpectProblem(409, "lock-held");
         var holders = refused.Json["holders"]!.AsArray();
@@ -201,7 +201,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         Assert.All(holders, holder => Assert.Equal("shared", (string)holder!["mode"]!));
         Assert.Equal(1, refused.Number("queueLength"));
         Assert.InRange(refused.Number("retryAfterMs"), 1, 40_000);
-        foreach (Answer one in held)
+        foreach (Response one in held)
         {
             await fixture.Caller.PostAsync($"{Lock}/release", $$"""{"leaseId":"{{one.Text("leaseId")}}"}""");
         }
@@ -215,9 +215,9 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         string[] leases = [(await AcquireAsync()).Text("leaseId"), (await fixture.Caller.PostAsync($"{Lock}.2/acquire")).Text("leaseId")];
         string ids = $"""["{leases[0]}","{UnknownLeases.OfLock}","{leases[1]}"]""";
 
-        Answer renewed = await fixture.Caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":{{ids}},"ttlMs":45000}""");
-        Answer released = await fixture.Caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":{{ids}}}""", ("Idempotency-Key", _name));
-        Answer again = await fixture.Caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":{{ids}}}""", ("Idempotency-Key", _name));
+        Response renewed = await fixture.Caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":{{ids}},"ttlMs":45000}""");
+        Response released = await fixture.Caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":{{ids}}}""", ("Idempotency-Key", _name));
+        Response again = await fixture.Caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":{{ids}}}""", ("Idempotency-Key", _name));
 
         Assert.Equal(["renewed", "lost"], renewed.Expect(200).Json.Select(member => member.Key));
         JsonObject[] items = [.. renewed.Json["renewed"]!.AsArray().Select(item => item!.AsObject())];
@@ -245,7 +245,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         }
     }
 
-    private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
+    private Task<Response> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
 
-    private Task<Answer> VerifyAsync(string? json) => fixture.Caller.PostAsync($"{Lock}/verify", json);
+    private Task<Response> VerifyAsync(string? json) => fixture.Caller.PostAsync($"{Lock}/verify", json);
 }

@@ -29,10 +29,10 @@ public sealed class CallerSharesTests
         );
         Caller caller = service.Caller;
         (await caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""", s_bob)).Expect(200);
-        Task<Answer>[] waiting = [.. Enumerable.Range(0, 3).Select(_ => AcquireAsync(caller, s_alice, 600_000))];
+        Task<Response>[] waiting = [.. Enumerable.Range(0, 3).Select(_ => AcquireAsync(caller, s_alice, 600_000))];
         await Eventually.TrueAsync("three wait", async () => (await caller.GetAsync("/v1/locks/a")).Number("queueLength") == 3);
 
-        Answer refused = await AcquireAsync(caller, s_alice, 600_000);
+        Response refused = await AcquireAsync(caller, s_alice, 600_000);
 
         refused.ExpectProblem(429, "quota-exceeded");
         Assert.Equal((3, 3, "waiting requests"), (refused.Number("used"), refused.Number("limit"), refused.Text("what")));
@@ -42,7 +42,7 @@ public sealed class CallerSharesTests
         (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/a", null)).Expect(204);
         (await await Task.WhenAny(waiting)).Expect(200);
         // A request returns its share of the quota only after its response has been sent.
-        Answer next = null!;
+        Response next = null!;
         await Eventually.TrueAsync("the client may wait again", async () =>
             (next = await AcquireAsync(caller, s_alice, 1)).Status != HttpStatusCode.TooManyRequests
         );
@@ -100,21 +100,21 @@ public sealed class CallerSharesTests
             "TrustedProxies=127.0.0.1",
             "PrincipalSharePercent=50"
         );
-        Answer answer;
+        Response response;
         int made = 0;
         do
         {
             string operations = string.Join(',', Enumerable.Range(made, 100).Select(i => $$$"""{"increment":{"counter":"c{{{i}}}"}}"""));
-            answer = await service.Caller.PostAsync("/v1/transactions", $$"""{"then":[{{operations}}]}""", s_alice);
+            response = await service.Caller.PostAsync("/v1/transactions", $$"""{"then":[{{operations}}]}""", s_alice);
             made += 100;
-        } while (answer.Status == System.Net.HttpStatusCode.OK);
+        } while (response.Status == System.Net.HttpStatusCode.OK);
 
-        answer.ExpectProblem(429, "quota-exceeded");
+        response.ExpectProblem(429, "quota-exceeded");
         Assert.Equal(
             ("names of counters of one principal", "LockService:PrincipalSharePercent"),
-            (answer.Text("what"), answer.Text("setting"))
+            (response.Text("what"), response.Text("setting"))
         );
-        Assert.Contains("LockService:EmbeddedMaxMegabytes", answer.Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("LockService:EmbeddedMaxMegabytes", response.Text("detail"), StringComparison.Ordinal);
         (await service.Caller.PostAsync("/v1/counters/c1/increment", null, s_alice)).Expect(200);
         (await service.Caller.PostAsync("/v1/counters/bobs/increment", null, s_bob)).Expect(200);
         (await service.Caller.PostAsync("/v1/locks/bobs/acquire", null, s_bob)).Expect(200);
@@ -198,7 +198,7 @@ public sealed class CallerSharesTests
         return context;
     }
 
-    private static Task<Answer> AcquireAsync(Caller caller, (string, string) from, int waitMs) =>
+    private static Task<Response> AcquireAsync(Caller caller, (string, string) from, int waitMs) =>
         caller.PostAsync("/v1/locks/a/acquire", $$"""{"waitMs":{{waitMs}}}""", from);
 
     private static async Task<string> AskAsync(TcpClient client, Uri address, (string Name, string Value) header)
@@ -208,11 +208,11 @@ public sealed class CallerSharesTests
         await stream.WriteAsync(
             Encoding.ASCII.GetBytes($"GET /v1/status HTTP/1.1\r\nHost: localhost\r\n{header.Name}: {header.Value}\r\n\r\n")
         );
-        byte[] answer = new byte[4096];
+        byte[] response = new byte[4096];
         return Encoding.ASCII.GetString(
-            answer,
+            response,
             0,
-            await Eventually.CompletesAsync("a response arrives", stream.ReadAsync(answer).AsTask())
+            await Eventually.CompletesAsync("a response arrives", stream.ReadAsync(response).AsTask())
         );
     }
 }

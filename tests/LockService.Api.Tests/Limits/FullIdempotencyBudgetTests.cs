@@ -31,12 +31,12 @@ public sealed class FullIdempotencyBudgetTests() : InProcessClusterTests(1, "--L
         foreach (string end in (string[])["ack", "nack"])
         {
             await SucceedAsync($"queues/{end}/enqueue", """{"body":1}""");
-            Answer delivery = await SucceedAsync($"queues/{end}/dequeue", """{"leaseMs":600000}""");
+            Response delivery = await SucceedAsync($"queues/{end}/dequeue", """{"leaseMs":600000}""");
             string message = Ids((string)delivery.Json["messages"]![0]!["leaseId"]!);
             calls.AddRange([($"queues/{end}/extend", message), ($"queues/{end}/{end}", message)]);
         }
 
-        Answer rejection;
+        Response rejection;
         do
         {
             rejection = await PostAsync("counters/c/increment", "{}");
@@ -55,13 +55,13 @@ public sealed class FullIdempotencyBudgetTests() : InProcessClusterTests(1, "--L
 
     private static string Ids(string leaseId) => $$"""{"leaseIds":["{{leaseId}}"]}""";
 
-    private Task<Answer> PostAsync(string path, string body) =>
+    private Task<Response> PostAsync(string path, string body) =>
         Caller.PostAsync($"/v1/{path}", body, ("Idempotency-Key", $"{Guid.NewGuid()}"));
 
-    private async Task<Answer> SucceedAsync(string path, string body)
+    private async Task<Response> SucceedAsync(string path, string body)
     {
-        Answer answer = await PostAsync(path, body);
-        Assert.True(answer.Status < HttpStatusCode.MultipleChoices, $"{path}: {answer.Body}");
-        return answer;
+        Response response = await PostAsync(path, body);
+        Assert.True(response.Status < HttpStatusCode.MultipleChoices, $"{path}: {response.Body}");
+        return response;
     }
 }

@@ -23,7 +23,7 @@ public sealed class LoadShedderTests
         string delivery = (string)(await caller.PostAsync("/v1/queues/jobs/dequeue")).Expect(200).Json["messages"]![0]!["leaseId"]!;
         FairLimiterSlot[] slots = await OccupyAsync(service, LoadShedder.Slots);
 
-        Answer rejected = await caller.PostAsync("/v1/counters/hits/increment");
+        Response rejected = await caller.PostAsync("/v1/counters/hits/increment");
 
         Assert.Equal("1", rejected.ExpectProblem(429, "overloaded").Headers["Retry-After"]);
         (await caller.PostAsync("/v1/locks/other/acquire")).ExpectProblem(429, "overloaded");

@@ -71,7 +71,7 @@ public sealed class LongBodiesTests
 
     private static async Task<string> ReadAsync(TcpClient client)
     {
-        byte[] answer = new byte[4096];
-        return Encoding.ASCII.GetString(answer, 0, await client.GetStream().ReadAsync(answer));
+        byte[] response = new byte[4096];
+        return Encoding.ASCII.GetString(response, 0, await client.GetStream().ReadAsync(response));
     }
 }

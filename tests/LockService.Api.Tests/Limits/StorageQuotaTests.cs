@@ -9,20 +9,20 @@ public sealed class StorageQuotaTests() : InProcessClusterTests(1, "--LockServic
     public async Task Rejection_names_the_limit_the_usage_and_the_setting_to_raise()
     {
         string message = $$"""{"body":"{{new string('x', 20_000)}}"}""";
-        Answer answer;
+        Response response;
         do
         {
-            answer = await Caller.PostAsync("/v1/queues/full/enqueue", message);
-        } while (answer.Status == System.Net.HttpStatusCode.Created);
+            response = await Caller.PostAsync("/v1/queues/full/enqueue", message);
+        } while (response.Status == System.Net.HttpStatusCode.Created);
 
-        answer.ExpectProblem(429, "quota-exceeded");
+        response.ExpectProblem(429, "quota-exceeded");
         // A quarter of the heap, less a third for idempotency records, less a fifth for leases.
-        Assert.Equal(("stored bytes", 139_809), (answer.Text("what"), answer.Number("limit")));
-        Assert.Equal("LockService:ZooKeeperMegabytes", answer.Text("setting"));
-        Assert.Contains("raise LockService:ZooKeeperMegabytes", answer.Text("detail"), StringComparison.Ordinal);
-        Assert.Contains("must not exceed the heap size", answer.Text("detail"), StringComparison.Ordinal);
-        Assert.InRange(answer.Number("used"), 115_000, 139_809);
-        Assert.Equal(("5", 5_000), (answer.Headers["Retry-After"], answer.Number("retryAfterMs")));
+        Assert.Equal(("stored bytes", 139_809), (response.Text("what"), response.Number("limit")));
+        Assert.Equal("LockService:ZooKeeperMegabytes", response.Text("setting"));
+        Assert.Contains("raise LockService:ZooKeeperMegabytes", response.Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("must not exceed the heap size", response.Text("detail"), StringComparison.Ordinal);
+        Assert.InRange(response.Number("used"), 115_000, 139_809);
+        Assert.Equal(("5", 5_000), (response.Headers["Retry-After"], response.Number("retryAfterMs")));
         (await Caller.PostAsync("/v1/queues/full/dequeue")).Expect(200);
         (await Caller.SendAsync(HttpMethod.Delete, "/v1/queues/full", null)).Expect(204);
     }
@@ -32,14 +32,14 @@ public sealed class StorageQuotaTests() : InProcessClusterTests(1, "--LockServic
     {
         await using InProcessService service = await InProcessService.StartAsync("EmbeddedMaxMegabytes=1");
         string message = $$"""{"body":"{{new string('x', 100_000)}}"}""";
-        Answer answer;
+        Response response;
         do
         {
-            answer = await service.Caller.PostAsync("/v1/queues/full/enqueue", message);
-        } while (answer.Status == System.Net.HttpStatusCode.Created);
+            response = await service.Caller.PostAsync("/v1/queues/full/enqueue", message);
+        } while (response.Status == System.Net.HttpStatusCode.Created);
 
-        answer.ExpectProblem(429, "quota-exceeded");
-        Assert.Equal("LockService:EmbeddedMaxMegabytes", answer.Text("setting"));
-        Assert.Contains("raise LockService:EmbeddedMaxMegabytes", answer.Text("detail"), StringComparison.Ordinal);
+        response.ExpectProblem(429, "quota-exceeded");
+        Assert.Equal("LockService:EmbeddedMaxMegabytes", response.Text("setting"));
+        Assert.Contains("raise LockService:EmbeddedMaxMegabytes", response.Text("detail"), StringComparison.Ordinal);
     }
 }

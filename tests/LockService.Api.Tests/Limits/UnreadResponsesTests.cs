@@ -33,7 +33,7 @@ public sealed class UnreadResponsesTests
             return (await service.Caller.GetAsync(Messages)).Status == HttpStatusCode.TooManyRequests;
         });
 
-        Answer refused = await service.Caller.PostAsync("/v1/queues/large/dequeue", """{"max":16}""");
+        Response refused = await service.Caller.PostAsync("/v1/queues/large/dequeue", """{"max":16}""");
 
         refused.ExpectProblem(429, "quota-exceeded");
         Assert.Equal(8 << 20, refused.Number("limit"));
@@ -61,20 +61,20 @@ public sealed class UnreadResponsesTests
             ).Expect(201);
         }
 
-        HttpStatusCode[] answers = await Task.WhenAll(
+        HttpStatusCode[] responses = await Task.WhenAll(
             Enumerable
                 .Range(0, 300)
                 .Select(async _ =>
                 {
-                    using HttpResponseMessage answer = await service.Process.Http.GetAsync(
+                    using HttpResponseMessage response = await service.Process.Http.GetAsync(
                         new Uri("/v1/config?values=true", UriKind.Relative)
                     );
-                    return answer.StatusCode;
+                    return response.StatusCode;
                 })
         );
 
-        Assert.All(answers, status => Assert.True(status is HttpStatusCode.OK or HttpStatusCode.TooManyRequests, $"{status}"));
-        Assert.Contains(HttpStatusCode.OK, answers);
+        Assert.All(responses, status => Assert.True(status is HttpStatusCode.OK or HttpStatusCode.TooManyRequests, $"{status}"));
+        Assert.Contains(HttpStatusCode.OK, responses);
     }
 
     /// <summary>Enqueues 18 messages of 250 KB, which is more than fits in one response.</summary>

@@ -13,9 +13,9 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Revoked_holder_gets_lease_lost_and_the_caller_and_reason_are_logged()
     {
-        Answer granted = (await AcquireAsync("""{"owner":"billing-7"}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"owner":"billing-7"}""")).Expect(200);
 
-        Answer revoked = await ForceReleaseAsync("?reason=stuck%20since%20noon");
+        Response revoked = await ForceReleaseAsync("?reason=stuck%20since%20noon");
 
         Assert.Empty(revoked.Expect(204).Body);
         (await RenewAsync(granted)).ExpectProblem(410, "lease-lost");
@@ -46,9 +46,9 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [InlineData("long", "reason")]
     public async Task Invalid_reason_is_rejected_and_nothing_is_revoked(string query, string member)
     {
-        Answer granted = (await AcquireAsync()).Expect(200);
+        Response granted = (await AcquireAsync()).Expect(200);
 
-        Answer refused = await ForceReleaseAsync(query == "long" ? $"?reason={new string('r', 201)}" : query);
+        Response refused = await ForceReleaseAsync(query == "long" ? $"?reason={new string('r', 201)}" : query);
 
         refused.ExpectProblem(400, "invalid-request").ExpectErrors(member);
         (await RenewAsync(granted)).Expect(200);
@@ -62,9 +62,9 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     {
         (await AcquireAsync()).Expect(200);
         (await ForceReleaseAsync("?reason=x", "k")).Expect(204);
-        Answer later = (await AcquireAsync()).Expect(200);
+        Response later = (await AcquireAsync()).Expect(200);
 
-        Answer again = await ForceReleaseAsync("?reason=x", "k");
+        Response again = await ForceReleaseAsync("?reason=x", "k");
 
         Assert.Equal("true", again.Expect(204).Headers["Idempotency-Replayed"]);
         (await RenewAsync(later)).Expect(200);
@@ -77,8 +77,8 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         (await AcquireAsync("""{"lockDelayMs":60000}""")).Expect(200);
         (await ForceReleaseAsync()).Expect(204);
 
-        Answer refused = await AcquireAsync();
-        Answer state = await fixture.Caller.GetAsync(Lock);
+        Response refused = await AcquireAsync();
+        Response state = await fixture.Caller.GetAsync(Lock);
 
         refused.ExpectProblem(409, "lock-held");
         Assert.Empty(refused.Json["holders"]!.AsArray());
@@ -91,7 +91,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         );
         Assert.False((bool)state.Json["held"]!);
         Assert.InRange(state.Number("lockDelayRemainingMs"), 1, 60_000);
-        Answer list = (await fixture.Caller.GetAsync($"/v1/locks?prefix={state.Text("name")}")).Expect(200);
+        Response list = (await fixture.Caller.GetAsync($"/v1/locks?prefix={state.Text("name")}")).Expect(200);
         var listed = Assert.Single(list.Json["items"]!.AsArray())!;
         Assert.False((bool)listed["held"]!);
         Assert.InRange((long)listed["lockDelayRemainingMs"]!, 1, 60_000);
@@ -99,11 +99,11 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         (await AcquireAsync()).Expect(200);
     }
 
-    private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
+    private Task<Response> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
 
-    private Task<Answer> RenewAsync(Answer granted) =>
+    private Task<Response> RenewAsync(Response granted) =>
         fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
 
-    private Task<Answer> ForceReleaseAsync(string query = "", string? key = null) =>
+    private Task<Response> ForceReleaseAsync(string query = "", string? key = null) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, Lock + query, null, key is null ? [] : [("Idempotency-Key", key)]);
 }

@@ -15,23 +15,23 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_returns_the_documented_fields()
     {
-        Answer answer = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"Jörg 7","metadata":{"job":"42"}}""");
+        Response response = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"Jörg 7","metadata":{"job":"42"}}""");
 
-        JsonObject json = answer.Expect(200).Json;
-        Assert.Equal("application/json; charset=utf-8", answer.Headers["Content-Type"]);
+        JsonObject json = response.Expect(200).Json;
+        Assert.Equal("application/json; charset=utf-8", response.Headers["Content-Type"]);
         Assert.Equal(
             ["name", "leaseId", "fencingToken", "mode", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
             json.Select(member => member.Key)
         );
-        Assert.Equal(_lock, $"/v1/locks/{answer.Text("name")}");
-        Assert.Equal("shared", answer.Text("mode"));
-        Assert.Equal("Jörg 7", answer.Text("owner"));
-        Assert.Contains("Jörg 7", answer.Body, StringComparison.Ordinal);
-        Assert.Equal(45_000, answer.Number("ttlMs"));
-        Assert.True(answer.Number("fencingToken") > 0);
-        Assert.True(answer.Number("waitedMs") >= 0);
-        Assert.Matches(TimePattern, answer.Text("acquiredAt"));
-        Assert.Matches(TimePattern, answer.Text("expiresAt"));
+        Assert.Equal(_lock, $"/v1/locks/{response.Text("name")}");
+        Assert.Equal("shared", response.Text("mode"));
+        Assert.Equal("Jörg 7", response.Text("owner"));
+        Assert.Contains("Jörg 7", response.Body, StringComparison.Ordinal);
+        Assert.Equal(45_000, response.Number("ttlMs"));
+        Assert.True(response.Number("fencingToken") > 0);
+        Assert.True(response.Number("waitedMs") >= 0);
+        Assert.Matches(TimePattern, response.Text("acquiredAt"));
+        Assert.Matches(TimePattern, response.Text("expiresAt"));
     }
 
     [Fact]
@@ -40,9 +40,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lock_held_error_has_the_holder_and_a_retry_delay()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":60000,"owner":"first","metadata":{"job":"42"}}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"ttlMs":60000,"owner":"first","metadata":{"job":"42"}}""")).Expect(200);
 
-        Answer refused = await AcquireAsync();
+        Response refused = await AcquireAsync();
 
         refused.ExpectProblem(409, "lock-held");
         JsonNode holder = Assert.Single(refused.Json["holders"]!.AsArray())!;
@@ -66,10 +66,10 @@ public class LockEndpointTests(ServiceFixture fixture)
             (await AcquireAsync("""{"ttlMs":600000,"mode":"shared"}""")).Expect(200);
         }
 
-        Answer answer = (await AcquireAsync()).ExpectProblem(409, "lock-held");
+        Response response = (await AcquireAsync()).ExpectProblem(409, "lock-held");
 
-        Assert.Equal(100, answer.Json["holders"]!.AsArray().Count);
-        Assert.EndsWith("and 104 more.", answer.Text("detail"), StringComparison.Ordinal);
+        Assert.Equal(100, response.Json["holders"]!.AsArray().Count);
+        Assert.EndsWith("and 104 more.", response.Text("detail"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     {
         (await AcquireAsync("""{"ttlMs":86400000}""")).Expect(200);
 
-        Answer refused = (await AcquireAsync()).ExpectProblem(409, "lock-held");
+        Response refused = (await AcquireAsync()).ExpectProblem(409, "lock-held");
 
         Assert.Equal((5_000, "5"), (refused.Number("retryAfterMs"), refused.Headers["Retry-After"]));
     }
@@ -86,7 +86,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     public async Task Retry_After_is_at_least_a_second()
     {
         // On a slow machine the lease may expire before it is returned, or before the next request, which then becomes the holder.
-        Answer refused = null!;
+        Response refused = null!;
         await Eventually.TrueAsync("the lock is held", async () =>
             (refused = await AcquireAsync("""{"ttlMs":500}""")).Status == HttpStatusCode.Conflict
         );
@@ -97,9 +97,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Free_lock_is_reported_as_not_held()
     {
-        Answer answer = await fixture.Caller.GetAsync(_lock);
+        Response response = await fixture.Caller.GetAsync(_lock);
 
-        JsonObject json = answer.Expect(200).Json;
+        JsonObject json = response.Expect(200).Json;
         Assert.Equal(["name", "held", "mode", "holders", "waiters", "queueLength"], json.Select(member => member.Key));
         Assert.False((bool)json["held"]!);
         Assert.Null(json["mode"]);
@@ -110,18 +110,18 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Waiters_are_listed_and_get_the_lock_on_release()
     {
-        Answer first = (await AcquireAsync("""{"owner":"first"}""")).Expect(200);
-        Task<Answer> waiting = AcquireAsync("""{"waitMs":60000,"owner":"second"}""");
+        Response first = (await AcquireAsync("""{"owner":"first"}""")).Expect(200);
+        Task<Response> waiting = AcquireAsync("""{"waitMs":60000,"owner":"second"}""");
         await WaitersAsync(1);
 
-        Answer state = await fixture.Caller.GetAsync(_lock);
+        Response state = await fixture.Caller.GetAsync(_lock);
         JsonNode waiter = Assert.Single(state.Json["waiters"]!.AsArray())!;
         Assert.Equal(["position", "owner", "mode", "waitingMs"], waiter.AsObject().Select(member => member.Key));
         Assert.Equal("second", (string)waiter["owner"]!);
         Assert.DoesNotContain(first.Text("leaseId"), state.Body, StringComparison.Ordinal);
-        Answer released = await ReleaseAsync(first.Text("leaseId"));
+        Response released = await ReleaseAsync(first.Text("leaseId"));
         Assert.Empty(released.Expect(204).Body);
-        Answer second = await Eventually.CompletesAsync("the waiter is granted", waiting);
+        Response second = await Eventually.CompletesAsync("the waiter is granted", waiting);
 
         Assert.True(second.Expect(200).Number("fencingToken") > first.Number("fencingToken"));
         Assert.True(second.Number("waitedMs") > 0);
@@ -132,7 +132,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     {
         (await AcquireAsync()).Expect(200);
 
-        Answer refused = await AcquireAsync("""{"waitMs":200}""");
+        Response refused = await AcquireAsync("""{"waitMs":200}""");
 
         refused.ExpectProblem(409, "lock-held");
     }
@@ -156,9 +156,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_renewal_keeps_the_token_and_the_ttl()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":45000,"owner":"first"}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"ttlMs":45000,"owner":"first"}""")).Expect(200);
 
-        Answer renewed = await RenewAsync(granted.Text("leaseId"));
+        Response renewed = await RenewAsync(granted.Text("leaseId"));
 
         Assert.Equal(granted.Json.Select(member => member.Key), renewed.Expect(200).Json.Select(member => member.Key));
         Assert.Equal(granted.Number("fencingToken"), renewed.Number("fencingToken"));
@@ -170,9 +170,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_renewal_may_change_the_ttl()
     {
-        Answer granted = (await AcquireAsync()).Expect(200);
+        Response granted = (await AcquireAsync()).Expect(200);
 
-        Answer renewed = await RenewAsync(granted.Text("leaseId"), ""","ttlMs":90000""");
+        Response renewed = await RenewAsync(granted.Text("leaseId"), ""","ttlMs":90000""");
 
         Assert.Equal(90_000, renewed.Expect(200).Number("ttlMs"));
     }
@@ -195,10 +195,10 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Renewal_keeps_the_TTL_set_by_a_repeated_acquire()
     {
-        Answer granted = (await AcquireAsync("""{"ttlMs":60000}""")).Expect(200);
+        Response granted = (await AcquireAsync("""{"ttlMs":60000}""")).Expect(200);
         (await AcquireAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":600000}""")).Expect(200);
 
-        Answer renewed = (await RenewAsync(granted.Text("leaseId"))).Expect(200);
+        Response renewed = (await RenewAsync(granted.Text("leaseId"))).Expect(200);
 
         Assert.Equal(600_000, renewed.Number("ttlMs"));
         JsonNode holder = (await fixture.Caller.GetAsync(_lock)).Json["holders"]![0]!;
@@ -208,7 +208,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Fencing_token_is_not_accepted_as_a_lease_id()
     {
-        Answer granted = (await AcquireAsync()).Expect(200);
+        Response granted = (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync($"{granted.Number("fencingToken")}")).ExpectProblem(400, "invalid-request");
     }
@@ -216,7 +216,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_id_of_another_lock_is_rejected()
     {
-        Answer other = await fixture.Caller.PostAsync($"/v1/locks/other-{Guid.NewGuid():n}/acquire");
+        Response other = await fixture.Caller.PostAsync($"/v1/locks/other-{Guid.NewGuid():n}/acquire");
         (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync(other.Text("leaseId"))).ExpectProblem(400, "invalid-request");
@@ -225,9 +225,9 @@ public class LockEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Second_release_returns_lease_lost_and_does_not_affect_the_next_holder()
     {
-        Answer first = (await AcquireAsync()).Expect(200);
+        Response first = (await AcquireAsync()).Expect(200);
         (await ReleaseAsync(first.Text("leaseId"))).Expect(204);
-        Answer second = (await AcquireAsync()).Expect(200);
+        Response second = (await AcquireAsync()).Expect(200);
 
         (await ReleaseAsync(first.Text("leaseId"))).ExpectProblem(410, "lease-lost");
 
@@ -238,7 +238,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     public async Task A_lease_that_ended_cannot_be_renewed()
     {
         // The service does not return a lease that has nearly expired, so on a busy machine an acquire with a short TTL can fail.
-        Answer granted = null!;
+        Response granted = null!;
         await Eventually.TrueAsync("the lock is granted", async () =>
             (granted = await AcquireAsync("""{"ttlMs":500}""")).Status == HttpStatusCode.OK
         );
@@ -253,7 +253,7 @@ public class LockEndpointTests(ServiceFixture fixture)
         Assert.Equal(HttpStatusCode.OK, (await AcquireAsync("""{"ttlMs":86400000,"waitMs":600000}""")).Status);
 
         // The service responds with 504 instead of returning a lease that has nearly expired, which takes only a short stall here.
-        Answer shortest = null!;
+        Response shortest = null!;
         await Eventually.TrueAsync("an acquire is answered within its TTL", async () =>
         {
             shortest = await fixture.Caller.PostAsync($"/v1/locks/ends-{Guid.NewGuid():n}/acquire", """{"ttlMs":500,"waitMs":0}""");
@@ -262,12 +262,12 @@ public class LockEndpointTests(ServiceFixture fixture)
         shortest.Expect(200);
     }
 
-    private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{_lock}/acquire", json);
+    private Task<Response> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{_lock}/acquire", json);
 
-    private Task<Answer> RenewAsync(string lease, string more = "") =>
+    private Task<Response> RenewAsync(string lease, string more = "") =>
         fixture.Caller.PostAsync($"{_lock}/renew", $$"""{"leaseId":"{{lease}}"{{more}}}""");
 
-    private Task<Answer> ReleaseAsync(string lease) => fixture.Caller.PostAsync($"{_lock}/release", $$"""{"leaseId":"{{lease}}"}""");
+    private Task<Response> ReleaseAsync(string lease) => fixture.Caller.PostAsync($"{_lock}/release", $$"""{"leaseId":"{{lease}}"}""");
 
     private Task WaitersAsync(int count) =>
         Eventually.TrueAsync($"{count} wait", async () => (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == count);

@@ -28,7 +28,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     {
         using EventReader events = await ListenAsync("/v1/leases/revoked");
         ReceivedEvent first = await events.NextAsync();
-        Answer held = await AcquireAsync();
+        Response held = await AcquireAsync();
 
         (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
 
@@ -44,7 +44,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         ReceivedEvent first = await events.NextAsync();
         Assert.Equal(("resync", false), (first.Event, (bool)first.Data["held"]!));
 
-        Answer held = await AcquireAsync("""{"owner":"first","ttlMs":60000}""");
+        Response held = await AcquireAsync("""{"owner":"first","ttlMs":60000}""");
         ReceivedEvent acquired = await events.NextAsync();
         Assert.Equal("acquired", acquired.Event);
         Assert.Equal(["name", "owner", "mode", "fencingToken", "remainingMs"], acquired.Data.Select(member => member.Key));
@@ -52,7 +52,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         Assert.InRange((long)acquired.Data["remainingMs"]!, 30_000, 60_000);
         Assert.DoesNotContain(held.Text("leaseId")[..20], acquired.Data.ToJsonString(), StringComparison.Ordinal);
 
-        Task<Answer> waiting = AcquireAsync("""{"owner":"second","waitMs":60000,"ttlMs":500,"mode":"shared"}""");
+        Task<Response> waiting = AcquireAsync("""{"owner":"second","waitMs":60000,"ttlMs":500,"mode":"shared"}""");
         ReceivedEvent queued = await events.NextAsync();
         Assert.Equal(("queued", "second", "shared"), (queued.Event, (string)queued.Data["owner"]!, (string)queued.Data["mode"]!));
 
@@ -80,7 +80,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         using (EventReader events = await ListenAsync($"{_lock}/events"))
         {
             await events.NextAsync();
-            Answer held = await AcquireAsync("""{"owner":"first"}""");
+            Response held = await AcquireAsync("""{"owner":"first"}""");
             last = (await events.NextAsync()).Id;
             await PostAsync("release", held);
             Assert.Equal("released", (await events.NextAsync()).Event);
@@ -101,7 +101,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     [Fact]
     public async Task Lease_stream_reports_expiring_soon_and_how_the_lease_ended()
     {
-        Answer held = await AcquireAsync("""{"ttlMs":600}""");
+        Response held = await AcquireAsync("""{"ttlMs":600}""");
         using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
 
         _clock.Advance(TimeSpan.FromMilliseconds(450));
@@ -119,7 +119,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     [Fact]
     public async Task Lease_stream_ends_with_the_release()
     {
-        Answer held = await AcquireAsync();
+        Response held = await AcquireAsync();
         using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
 
         await PostAsync("release", held);
@@ -131,11 +131,11 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     [Fact]
     public async Task Force_release_is_reported_as_revoked_and_the_lock_delay_is_not_shown_as_a_holder()
     {
-        Answer held = await AcquireAsync("""{"owner":"first","lockDelayMs":500}""");
+        Response held = await AcquireAsync("""{"owner":"first","lockDelayMs":500}""");
         using EventReader lease = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
         using EventReader events = await ListenAsync($"{_lock}/events");
         Assert.Equal("resync", (await events.NextAsync()).Event);
-        Task<Answer> waiting = AcquireAsync("""{"owner":"second","waitMs":60000}""");
+        Task<Response> waiting = AcquireAsync("""{"owner":"second","waitMs":60000}""");
         Assert.Equal("queued", (await events.NextAsync()).Event);
 
         (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
@@ -152,16 +152,17 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     [Fact]
     public async Task Stream_of_an_ended_lease_returns_lease_lost()
     {
-        Answer held = await AcquireAsync();
+        Response held = await AcquireAsync();
         await PostAsync("release", held);
 
         (await _service.Caller.GetAsync($"/v1/leases/{held.Text("leaseId")}/events")).ExpectProblem(410, "lease-lost");
         (await _service.Caller.GetAsync("/v1/locks/.x/events")).ExpectProblem(400, "invalid-request");
     }
 
-    private async Task<Answer> AcquireAsync(string? json = null) => (await _service.Caller.PostAsync($"{_lock}/acquire", json)).Expect(200);
+    private async Task<Response> AcquireAsync(string? json = null) =>
+        (await _service.Caller.PostAsync($"{_lock}/acquire", json)).Expect(200);
 
-    private async Task PostAsync(string verb, Answer held)
+    private async Task PostAsync(string verb, Response held)
     {
         string json = new JsonObject { ["leaseId"] = held.Text("leaseId") }.ToJsonString();
         (await _service.Caller.PostAsync($"{_lock}/{verb}", json)).Expect(verb == "release" ? 204 : 200);

@@ -11,17 +11,17 @@ public sealed class WaiterLimitTests
     {
         await using InProcessService service = await InProcessService.StartAsync("MaxWaiters=2");
         (await AcquireAsync()).Expect(200);
-        Task<Answer>[] waiting = [AcquireAsync(), AcquireAsync()];
+        Task<Response>[] waiting = [AcquireAsync(), AcquireAsync()];
         await WaitersAsync(2);
 
-        Answer rejected = await AcquireAsync();
+        Response rejected = await AcquireAsync();
 
         Assert.Equal("1", rejected.ExpectProblem(429, "too-many-waiters").Headers["Retry-After"]);
         service.Http.CancelPendingRequests();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
         await WaitersAsync(0);
 
-        Task<Answer> AcquireAsync() => service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000,"waitMs":60000}""");
+        Task<Response> AcquireAsync() => service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000,"waitMs":60000}""");
 
         Task WaitersAsync(int count) =>
             Eventually.TrueAsync($"{count} wait", async () =>

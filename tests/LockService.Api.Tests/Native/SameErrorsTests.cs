@@ -55,7 +55,8 @@ public sealed partial class SameErrorsTests
         Assert.Equal(TestSettings.ErrorsOf(arguments).Select(error => $"lockservice: {error}").Order(), errors.Order());
     }
 
-    private static string ErrorOf(Answer answer) => (int)answer.Status < 400 ? $"{answer.Status}" : TraceId().Replace($"{answer}", "");
+    private static string ErrorOf(Response response) =>
+        (int)response.Status < 400 ? $"{response.Status}" : TraceId().Replace($"{response}", "");
 
     private static IEnumerable<(string Path, string? Body)> BadRequests(ApiOperation operation)
     {

@@ -56,7 +56,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     [InlineData("/openapi.json")]
     public async Task HEAD_matches_GET_without_returning_the_document(string path)
     {
-        Answer head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
+        Response head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
 
         Assert.Empty(head.Expect(200).Body);
         Assert.Equal((await fixture.Caller.GetAsync(path)).Headers["Content-Type"], head.Headers["Content-Type"]);
@@ -80,11 +80,11 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
         {
             string? body = operation["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString();
 
-            Answer answer = await SendExampleAsync(method, Instantiate(path, operation), body);
+            Response response = await SendExampleAsync(method, Instantiate(path, operation), body);
 
             Assert.True(
-                operation["responses"]!.AsObject().ContainsKey($"{(int)answer.Status}") && (int)answer.Status < 500,
-                $"{method} {path} returned {answer}"
+                operation["responses"]!.AsObject().ContainsKey($"{(int)response.Status}") && (int)response.Status < 500,
+                $"{method} {path} returned {response}"
             );
         }
     }
@@ -202,9 +202,9 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
 
                 // A second load of the same value would wait for the first.
                 string route = path.Replace("/once/{name}", $"/once/null-{nulls}", StringComparison.Ordinal);
-                Answer answer = await SendExampleAsync(method, Instantiate(route, operation), body.ToJsonString());
+                Response response = await SendExampleAsync(method, Instantiate(route, operation), body.ToJsonString());
 
-                Assert.True((int)answer.Status is not 400 and < 500, $"{method} {path} with {body.ToJsonString()} returned {answer}");
+                Assert.True((int)response.Status is not 400 and < 500, $"{method} {path} with {body.ToJsonString()} returned {response}");
                 nulls++;
             }
         }
@@ -336,14 +336,14 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
                     if (outside is not null)
                     {
                         bounds++;
-                        Answer answer = await fixture.Caller.SendAsync(
+                        Response response = await fixture.Caller.SendAsync(
                             new HttpMethod(method),
                             Instantiate(path, operation),
                             $$"""{"leaseId":"x","{{member}}":{{outside}}}"""
                         );
                         Assert.Contains(
                             member,
-                            answer.ExpectProblem(400, "invalid-request").Json["errors"]!.AsObject().Select(error => error.Key)
+                            response.ExpectProblem(400, "invalid-request").Json["errors"]!.AsObject().Select(error => error.Key)
                         );
                     }
                 }
@@ -361,12 +361,12 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
         );
         string name = Instantiate(path, operation).Replace("/report/", $"/{Guid.NewGuid():n}/", StringComparison.Ordinal);
 
-        Answer answer = await fixture.Caller.PostAsync(
+        Response response = await fixture.Caller.PostAsync(
             name,
             operation["requestBody"]!["content"]!["application/json"]!["example"]!.ToJsonString()
         );
 
-        Assert.NotEmpty(answer.Expect(200).Text("leaseId"));
+        Assert.NotEmpty(response.Expect(200).Text("leaseId"));
     }
 
     [Fact]
@@ -377,7 +377,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             (await fixture.Caller.GetAsync(path)).Expect(200);
         }
 
-        Answer page = await fixture.Caller.GetAsync("/swagger/index.html");
+        Response page = await fixture.Caller.GetAsync("/swagger/index.html");
         Assert.DoesNotContain("src=\"http", page.Body, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("href=\"http", page.Body, StringComparison.OrdinalIgnoreCase);
         Assert.Contains("/openapi.yaml", (await fixture.Caller.GetAsync("/swagger/index.js")).Body, StringComparison.Ordinal);
@@ -406,8 +406,11 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             string? body = operation["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString();
             if ($"{path}{body}".Contains(Examples.LeasePlaceholder, StringComparison.Ordinal))
             {
-                Answer answer = (await fixture.Caller.SendAsync(new HttpMethod(method), path, body)).ExpectProblem(400, "invalid-request");
-                Assert.Contains($"is '{Examples.LeasePlaceholder}'", answer.Text("detail"), StringComparison.Ordinal);
+                Response response = (await fixture.Caller.SendAsync(new HttpMethod(method), path, body)).ExpectProblem(
+                    400,
+                    "invalid-request"
+                );
+                Assert.Contains($"is '{Examples.LeasePlaceholder}'", response.Text("detail"), StringComparison.Ordinal);
                 rejected++;
             }
         }
@@ -415,7 +418,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
         Assert.True(rejected >= 20, $"only {rejected} examples have a lease id");
     }
 
-    private Task<Answer> SendExampleAsync(string method, string path, string? body)
+    private Task<Response> SendExampleAsync(string method, string path, string? body)
     {
         string? WithLease(string? text) => text?.Replace(Examples.LeasePlaceholder, UnknownLeases.For(path), StringComparison.Ordinal);
         return fixture.Caller.SendAsync(new HttpMethod(method), WithLease(path)!, WithLease(body));

@@ -140,11 +140,11 @@ internal sealed partial class ReferencePages(JsonObject document)
         }
     }
 
-    private void AddResponses(StringBuilder page, JsonObject answers)
+    private void AddResponses(StringBuilder page, JsonObject responses)
     {
-        foreach ((string status, JsonNode? answer) in answers.Where(answer => answer.Key[0] is '2' or '3'))
+        foreach ((string status, JsonNode? response) in responses.Where(response => response.Key[0] is '2' or '3'))
         {
-            if (answer!["content"]?["application/json"]?["schema"] is { } schema)
+            if (response!["content"]?["application/json"]?["schema"] is { } schema)
             {
                 page.Append($"\nResponse: `{status}`\n");
                 AddOutputs(page, Follow(schema));
@@ -152,16 +152,16 @@ internal sealed partial class ReferencePages(JsonObject document)
             else
             {
                 page.Append(
-                    $"\nResponse: `{status}`{(answer["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n"
+                    $"\nResponse: `{status}`{(response["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n"
                 );
             }
         }
 
         string[] problems =
         [
-            .. answers
-                .Where(answer => answer.Key[0] is '4' or '5')
-                .SelectMany(answer => Codes(answer.Value!, []))
+            .. responses
+                .Where(response => response.Key[0] is '4' or '5')
+                .SelectMany(response => Codes(response.Value!, []))
                 .Distinct()
                 .Except(s_general),
         ];

@@ -18,7 +18,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         string lease = await DequeueAsync("""{"owner":"mailer-2"}""");
         (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"delayMs":60000,"reason":"no such address\n  at Mailer"}""")).Expect(200);
 
-        Answer found = (await fixture.Caller.GetAsync($"{_queue}/messages/{id}")).Expect(200);
+        Response found = (await fixture.Caller.GetAsync($"{_queue}/messages/{id}")).Expect(200);
 
         Assert.Equal(
             ["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries", "groupId", "availableAt"],
@@ -42,7 +42,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     public async Task Message_can_be_changed_and_deleted_unless_it_is_leased()
     {
         string id = await EnqueueAsync("""{"body":1,"delayMs":600000}""");
-        Answer now = (await ChangeAsync(id, """{"delayMs":0}""")).Expect(200);
+        Response now = (await ChangeAsync(id, """{"delayMs":0}""")).Expect(200);
         Assert.Equal((id, "ready"), (now.Text("messageId"), now.Text("state")));
         string next = (await ChangeAsync(id, """{"priority":9}""")).Expect(200).Text("messageId");
         (await ChangeAsync(id, """{"priority":9}""")).ExpectProblem(404, "message-not-found");
@@ -138,7 +138,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         await EnqueueAsync("""{"body":2}""");
         Assert.True((bool)(await PostAsync("pause", null)).Expect(200).Json["paused"]!);
         Assert.False((bool)(await PostAsync("resume", null)).Expect(200).Json["paused"]!);
-        Answer both = (await PostAsync("dequeue", """{"max":9}""")).Expect(200);
+        Response both = (await PostAsync("dequeue", """{"max":9}""")).Expect(200);
         Assert.Equal(["messages"], both.Json.Select(member => member.Key));
         Assert.Equal(2, both.Json["messages"]!.AsArray().Count);
         Assert.Equal("""{"messages":[],"paused":false}""", (await PostAsync("dequeue", null)).Expect(200).Body);
@@ -196,7 +196,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
             200
         );
 
-        Answer found = await fixture.Caller.GetAsync($"{_queue}/messages/{id}");
+        Response found = await fixture.Caller.GetAsync($"{_queue}/messages/{id}");
         Assert.Equal(
             (state, count, outcome),
             (found.Text("state"), (int)found.Json["deliveryCount"]!, (string)found.Json["deliveries"]![0]!["ended"]!)
@@ -246,11 +246,12 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
             : (await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"messages":{{messages}} }""", header)).Expect(201).Json;
     }
 
-    private Task<Answer> PostAsync(string command, string? json) => fixture.Caller.PostAsync($"{_queue}/{command}", json);
+    private Task<Response> PostAsync(string command, string? json) => fixture.Caller.PostAsync($"{_queue}/{command}", json);
 
-    private Task<Answer> ChangeAsync(string id, string json) => fixture.Caller.SendAsync(HttpMethod.Patch, $"{_queue}/messages/{id}", json);
+    private Task<Response> ChangeAsync(string id, string json) =>
+        fixture.Caller.SendAsync(HttpMethod.Patch, $"{_queue}/messages/{id}", json);
 
-    private Task<Answer> RemoveAsync(string id, string query = "", params (string Name, string Value)[] headers) =>
+    private Task<Response> RemoveAsync(string id, string query = "", params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, $"{_queue}/messages/{id}{query}", null, headers);
 
     private async Task<string> EnqueueAsync(string json) => (await PostAsync("enqueue", json)).Expect(201).Text("messageId");

@@ -82,8 +82,8 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
         var leases = new List<string>();
         while (leases.Count < 100)
         {
-            Answer answer = (await fixture.Caller.PostAsync($"{_queue}/dequeue", """{"max":100,"leaseMs":600000}""")).Expect(200);
-            leases.AddRange(answer.Json["messages"]!.AsArray().Select(message => (string)message!["leaseId"]!));
+            Response response = (await fixture.Caller.PostAsync($"{_queue}/dequeue", """{"max":100,"leaseMs":600000}""")).Expect(200);
+            leases.AddRange(response.Json["messages"]!.AsArray().Select(message => (string)message!["leaseId"]!));
         }
 
         string ids = string.Join(',', leases.Select(lease => $"\"{lease}\""));
@@ -98,9 +98,9 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     {
         string text = new('x', 256 * 1024);
 
-        Answer answer = await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"messages":[{"body":1},{"body":"{{text}}"}]}""");
+        Response response = await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"messages":[{"body":1},{"body":"{{text}}"}]}""");
 
-        await RefusedAsync(answer, "messages[1].body", 413, "too-large");
+        await RefusedAsync(response, "messages[1].body", 413, "too-large");
     }
 
     [Fact]
@@ -108,12 +108,12 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"body":1,"deduplicationKey":"{{new string('k', 128)}}"}""")).Expect(201);
 
-        Answer answer = await fixture.Caller.PostAsync(
+        Response response = await fixture.Caller.PostAsync(
             $"{_queue}-2/enqueue",
             $$"""{"body":1,"deduplicationKey":"{{new string('k', 129)}}"}"""
         );
 
-        answer.ExpectProblem(400, "invalid-request").ExpectErrors("deduplicationKey");
+        response.ExpectProblem(400, "invalid-request").ExpectErrors("deduplicationKey");
         (await fixture.Caller.GetAsync($"{_queue}-2")).ExpectProblem(404, "not-found");
     }
 
@@ -133,19 +133,19 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
         await SetAsync("""{"maxLength":5}""", "k");
         await SetAsync("""{"maxLength":7}""", "another");
 
-        Answer again = await SetAsync("""{"maxLength":5}""", "k");
+        Response again = await SetAsync("""{"maxLength":5}""", "k");
 
         Assert.Equal("true", again.Headers["Idempotency-Replayed"]);
         Assert.Equal(7, (long)(await fixture.Caller.GetAsync(_queue)).Expect(200).Json["settings"]!["maxLength"]!);
 
-        async Task<Answer> SetAsync(string json, string key) =>
+        async Task<Response> SetAsync(string json, string key) =>
             (await fixture.Caller.SendAsync(HttpMethod.Put, _queue, json, ("Idempotency-Key", key))).Expect(200);
     }
 
     /// <summary>Asserts the error, and that the queue was not created.</summary>
-    private async Task RefusedAsync(Answer answer, string member, int status = 400, string code = "invalid-request")
+    private async Task RefusedAsync(Response response, string member, int status = 400, string code = "invalid-request")
     {
-        answer.ExpectProblem(status, code).ExpectErrors(member);
+        response.ExpectProblem(status, code).ExpectErrors(member);
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
     }
 }

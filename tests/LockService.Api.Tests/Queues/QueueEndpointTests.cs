@@ -12,21 +12,21 @@ public class QueueEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task One_message_gets_one_id()
     {
-        Answer answer = await EnqueueAsync("""{"body":{"a":1}}""");
+        Response response = await EnqueueAsync("""{"body":{"a":1}}""");
 
-        Assert.Equal(["messageId", "duplicate"], answer.Expect(201).Json.Select(member => member.Key));
-        Assert.NotEmpty(answer.Text("messageId"));
+        Assert.Equal(["messageId", "duplicate"], response.Expect(201).Json.Select(member => member.Key));
+        Assert.NotEmpty(response.Text("messageId"));
     }
 
     [Fact]
     public async Task Batch_gets_ids_in_order_and_is_delivered_in_that_order()
     {
-        Answer answer = await EnqueueAsync("""{"messages":[{"body":1},{"body":2},{"body":3}]}""");
+        Response response = await EnqueueAsync("""{"messages":[{"body":1},{"body":2},{"body":3}]}""");
 
-        Assert.Equal(["messageIds", "duplicates"], answer.Expect(201).Json.Select(member => member.Key));
+        Assert.Equal(["messageIds", "duplicates"], response.Expect(201).Json.Select(member => member.Key));
         IReadOnlyList<JsonNode> messages = await DequeueAsync("""{"max":10}""");
         Assert.Equal(
-            answer.Json["messageIds"]!.AsArray().Select(id => (string)id!),
+            response.Json["messageIds"]!.AsArray().Select(id => (string)id!),
             messages.Select(message => (string)message["messageId"]!)
         );
         Assert.Equal([1, 2, 3], messages.Select(message => (int)message["body"]!));
@@ -49,9 +49,9 @@ public class QueueEndpointTests(ServiceFixture fixture)
     {
         (await EnqueueAsync($$"""{"body":{{body}}}""")).Expect(201);
 
-        Answer answer = await fixture.Caller.PostAsync($"{_queue}/dequeue");
+        Response response = await fixture.Caller.PostAsync($"{_queue}/dequeue");
 
-        Assert.Contains($"\"body\":{body},", answer.Expect(200).Body, StringComparison.Ordinal);
+        Assert.Contains($"\"body\":{body},", response.Expect(200).Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
         await EnqueueAsync("""{"body":1}""");
         string lease = (string)Assert.Single(await DequeueAsync())["leaseId"]!;
 
-        Answer acked = await AckAsync(UnknownLeases.OfMessage, lease, lease);
+        Response acked = await AckAsync(UnknownLeases.OfMessage, lease, lease);
 
         Assert.Equal($$"""{"acked":1,"lost":["{{UnknownLeases.OfMessage}}"]}""", acked.Expect(200).Body);
     }
@@ -142,14 +142,14 @@ public class QueueEndpointTests(ServiceFixture fixture)
     [InlineData("\u00e9")]
     public async Task Malformed_lease_id_is_a_bad_request(string lease) => (await AckAsync(lease)).ExpectProblem(400, "invalid-request");
 
-    private Task<Answer> EnqueueAsync(string json) => fixture.Caller.PostAsync($"{_queue}/enqueue", json);
+    private Task<Response> EnqueueAsync(string json) => fixture.Caller.PostAsync($"{_queue}/enqueue", json);
 
-    private Task<Answer> AckAsync(params string[] leases) =>
+    private Task<Response> AckAsync(params string[] leases) =>
         fixture.Caller.PostAsync($"{_queue}/ack", $$"""{"leaseIds":[{{string.Join(',', leases.Select(lease => $"\"{lease}\""))}}]}""");
 
     private async Task<IReadOnlyList<JsonNode>> DequeueAsync(string? json = null)
     {
-        Answer answer = await fixture.Caller.PostAsync($"{_queue}/dequeue", json);
-        return [.. answer.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
+        Response response = await fixture.Caller.PostAsync($"{_queue}/dequeue", json);
+        return [.. response.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
     }
 }

@@ -59,7 +59,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         string first = (await PostAsync("enqueue", """{"body":1,"deduplicationKey":"a"}""")).Expect(201).Text("messageId");
 
         Assert.Equal(first, (await PostAsync("enqueue", """{"body":2,"deduplicationKey":"a"}""")).Expect(201).Text("messageId"));
-        Answer batch = await PostAsync(
+        Response batch = await PostAsync(
             "enqueue",
             """{"messages":[{"body":3,"deduplicationKey":"a"},{"body":4,"deduplicationKey":"b"},{"body":5,"deduplicationKey":"b"}]}"""
         );
@@ -179,7 +179,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
 
         const string all =
             """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000}""";
-        Answer set = await PutAsync(all);
+        Response set = await PutAsync(all);
 
         Assert.Equal(
             ["name", "ready", "delayed", "leased", "deadLettered", "oldestAgeMs", "paused", "settings"],
@@ -221,8 +221,8 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/queues/{prefix}.{end}", """{"maxDeliveries":3}""")).Expect(200);
         }
 
-        Answer first = await fixture.Caller.GetAsync($"/v1/queues?prefix={prefix}&limit=2");
-        Answer second = await fixture.Caller.GetAsync($"/v1/queues?prefix={prefix}&limit=2&after={first.Expect(200).Text("next")}");
+        Response first = await fixture.Caller.GetAsync($"/v1/queues?prefix={prefix}&limit=2");
+        Response second = await fixture.Caller.GetAsync($"/v1/queues?prefix={prefix}&limit=2&after={first.Expect(200).Text("next")}");
 
         Assert.Equal(["items", "next"], first.Json.Select(member => member.Key));
         Assert.Equal([$"{prefix}.a", $"{prefix}.b"], Items(first).Select(queue => (string)queue["name"]!));
@@ -244,8 +244,8 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2},{"body":3,"priority":1},{"body":4}]}""")).Expect(201);
         Assert.Single(await DequeueAsync());
 
-        Answer first = await PeekAsync("ready", "&limit=2");
-        Answer second = await PeekAsync("ready", $"&limit=2&after={first.Expect(200).Text("next")}");
+        Response first = await PeekAsync("ready", "&limit=2");
+        Response second = await PeekAsync("ready", $"&limit=2&after={first.Expect(200).Text("next")}");
 
         Assert.Equal([1, 2], Items(first).Select(Body));
         Assert.Equal([4], Items(second).Select(Body));
@@ -299,14 +299,14 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             (await PostAsync("nack", Leases(leased))).Expect(200);
         }
 
-        Answer[] answers = [await CallAsync(), await CallAsync()];
+        Response[] responses = [await CallAsync(), await CallAsync()];
 
-        Assert.Equal(answers[0].Status, answers[1].Status);
-        Assert.True(answers[0].Headers.ContainsKey("Idempotency-Replayed") is false, answers[0].Body);
-        Assert.Equal("true", answers[1].Headers["Idempotency-Replayed"]);
-        Assert.Equal(answers[0].Body, answers[1].Body);
+        Assert.Equal(responses[0].Status, responses[1].Status);
+        Assert.True(responses[0].Headers.ContainsKey("Idempotency-Replayed") is false, responses[0].Body);
+        Assert.Equal("true", responses[1].Headers["Idempotency-Replayed"]);
+        Assert.Equal(responses[0].Body, responses[1].Body);
 
-        Task<Answer> CallAsync() =>
+        Task<Response> CallAsync() =>
             what.Length == 0
                 ? fixture.Caller.SendAsync(HttpMethod.Delete, _queue, null, ("Idempotency-Key", "k"))
                 : fixture.Caller.PostAsync($"{_queue}/{what}", null, ("Idempotency-Key", "k"));
@@ -315,41 +315,41 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task Replay_returns_the_original_settings_despite_later_changes()
     {
-        Answer first = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
+        Response first = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
         (await PutAsync("""{"maxLength":9}""")).Expect(200);
-        Answer changed = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
+        Response changed = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
         (await DeleteAsync()).Expect(204);
 
-        Answer removed = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
+        Response removed = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
 
         Assert.All([changed, removed], again => Assert.Equal((first.Headers["ETag"], first.Body), (again.Headers["ETag"], again.Body)));
     }
 
-    private Task<Answer> PostAsync(string command, string? json) => fixture.Caller.PostAsync($"{_queue}/{command}", json);
+    private Task<Response> PostAsync(string command, string? json) => fixture.Caller.PostAsync($"{_queue}/{command}", json);
 
-    private Task<Answer> PutAsync(string json, params (string Name, string Value)[] headers) =>
+    private Task<Response> PutAsync(string json, params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Put, _queue, json, headers);
 
-    private Task<Answer> DeleteAsync(params (string Name, string Value)[] headers) =>
+    private Task<Response> DeleteAsync(params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, _queue, null, headers);
 
-    private Task<Answer> PeekAsync(string state, string more = "") => fixture.Caller.GetAsync($"{_queue}/messages?state={state}{more}");
+    private Task<Response> PeekAsync(string state, string more = "") => fixture.Caller.GetAsync($"{_queue}/messages?state={state}{more}");
 
     private async Task<IReadOnlyList<JsonNode>> DequeueAsync(string? json = null)
     {
-        Answer answer = await fixture.Caller.PostAsync($"{_queue}/dequeue", json);
-        return [.. answer.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
+        Response response = await fixture.Caller.PostAsync($"{_queue}/dequeue", json);
+        return [.. response.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
     }
 
     private Task StateIsAsync(long ready = 0, long delayed = 0, long leased = 0, long dead = 0) =>
         Eventually.TrueAsync($"{ready} are ready, {delayed} delayed, {leased} leased, {dead} dead", async () =>
         {
-            Answer state = (await fixture.Caller.GetAsync(_queue)).Expect(200);
+            Response state = (await fixture.Caller.GetAsync(_queue)).Expect(200);
             return (ready, delayed, leased, dead)
                 == (state.Number("ready"), state.Number("delayed"), state.Number("leased"), state.Number("deadLettered"));
         });
 
-    private static IReadOnlyList<JsonNode> Items(Answer page) => [.. page.Expect(200).Json["items"]!.AsArray().Select(item => item!)];
+    private static IReadOnlyList<JsonNode> Items(Response page) => [.. page.Expect(200).Json["items"]!.AsArray().Select(item => item!)];
 
     private static int Body(JsonNode message) => (int)message["body"]!;
 

@@ -56,17 +56,17 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData(10 * 1024)]
     public async Task Overlong_name_is_rejected(int length)
     {
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/locks/{new string('n', length)}/acquire"));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/locks/{new string('n', length)}/acquire"));
 
-        answer.ExpectErrors("name");
+        response.ExpectErrors("name");
     }
 
     [Fact]
     public async Task Overlong_path_is_rejected_with_a_problem_body()
     {
-        Answer answer = await fixture.Caller.GetAsync($"/v1/locks/{new string('n', 20_000)}");
+        Response response = await fixture.Caller.GetAsync($"/v1/locks/{new string('n', 20_000)}");
 
-        answer.ExpectProblem(414, "invalid-request");
+        response.ExpectProblem(414, "invalid-request");
     }
 
     [Theory]
@@ -158,9 +158,9 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     {
         string? body = json is { Length: 0 } ? $$"""{"{{member}}":{{value}}}""" : json;
 
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(path, body));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(path, body));
 
-        answer.ExpectErrors(member);
+        response.ExpectErrors(member);
     }
 
     [Theory]
@@ -181,14 +181,14 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [Fact]
     public async Task All_errors_of_a_request_are_reported_together()
     {
-        Answer answer = await RefusedAsync(() =>
+        Response response = await RefusedAsync(() =>
             fixture.Caller.PostAsync(
                 "/v1/locks/a*b/acquire",
                 """{"ttlMs":3,"waitMs":1e400,"tll":3,"mode":"x","metadata":{"a":null},"owner":""}"""
             )
         );
 
-        answer.ExpectErrors("name", "ttlMs", "waitMs", "tll", "mode", "metadata.a", "owner");
+        response.ExpectErrors("name", "ttlMs", "waitMs", "tll", "mode", "metadata.a", "owner");
     }
 
     [Theory]
@@ -219,19 +219,19 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     {
         string value = string.Concat(Enumerable.Repeat(letter, count));
 
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(Acquire, $$$"""{"metadata":{"a":"{{{value}}}"}}"""));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(Acquire, $$$"""{"metadata":{"a":"{{{value}}}"}}"""));
 
-        answer.ExpectErrors("metadata");
+        response.ExpectErrors("metadata");
     }
 
     [Fact]
     public async Task Lease_id_over_512_characters_is_rejected()
     {
-        Answer answer = await RefusedAsync(() =>
+        Response response = await RefusedAsync(() =>
             fixture.Caller.PostAsync("/v1/locks/bad-input/release", $$"""{"leaseId":"{{new string('x', 513)}}"}""")
         );
 
-        answer.ExpectErrors("leaseId");
+        response.ExpectErrors("leaseId");
     }
 
     [Theory]
@@ -248,9 +248,9 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     {
         string text = new('x', 256 * 1024);
 
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"body":"{{text}}"}"""), 413, "too-large");
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"body":"{{text}}"}"""), 413, "too-large");
 
-        answer.ExpectErrors("body");
+        response.ExpectErrors("body");
     }
 
     [Fact]
@@ -270,9 +270,9 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     {
         string messages = string.Join(',', Enumerable.Repeat("""{"body":1}""", 101));
 
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"messages":[{{messages}}]}"""));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"messages":[{{messages}}]}"""));
 
-        answer.ExpectErrors("messages");
+        response.ExpectErrors("messages");
     }
 
     [Theory]
@@ -280,9 +280,9 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData("/v1/locks/bad-input/acquire?verbose", "verbose")]
     public async Task Unknown_query_parameter_is_rejected(string path, string parameter)
     {
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(path));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(path));
 
-        answer.ExpectErrors(parameter);
+        response.ExpectErrors(parameter);
     }
 
     [Theory]
@@ -292,9 +292,9 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     {
         string given = key == "long" ? new string('k', 10 * 1024) : key;
 
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(Increment, null, ("Idempotency-Key", given)));
+        Response response = await RefusedAsync(() => fixture.Caller.PostAsync(Increment, null, ("Idempotency-Key", given)));
 
-        answer.ExpectErrors("Idempotency-Key");
+        response.ExpectErrors("Idempotency-Key");
     }
 
     [Theory]
@@ -302,26 +302,26 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData("Idempotency-Key: \u00e9\r\n")]
     public async Task Repeated_or_non_ASCII_idempotency_key_is_rejected(string headers)
     {
-        string answer = await RawRequest.SendAsync(
+        string response = await RawRequest.SendAsync(
             fixture.Service.Address,
             $"POST {Increment} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n"
         );
 
-        Assert.StartsWith("HTTP/1.1 400 ", answer, StringComparison.Ordinal);
-        Assert.Contains("Idempotency-Key", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 400 ", response, StringComparison.Ordinal);
+        Assert.Contains("Idempotency-Key", response, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Content_type_that_could_not_be_sent_back_in_a_header_is_rejected()
     {
-        string answer = await RawRequest.SendAsync(
+        string response = await RawRequest.SendAsync(
             fixture.Service.Address,
             "PUT /v1/config/bad-input HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                 + "Content-Type: text/plain; name=\u00e9\r\nContent-Length: 1\r\n\r\nx"
         );
 
-        Assert.StartsWith("HTTP/1.1 400 ", answer, StringComparison.Ordinal);
-        Assert.Contains("Content-Type must be ASCII", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 400 ", response, StringComparison.Ordinal);
+        Assert.Contains("Content-Type must be ASCII", response, StringComparison.Ordinal);
         (await fixture.Caller.GetAsync("/v1/config/bad-input")).ExpectProblem(404, "not-found");
     }
 
@@ -344,23 +344,23 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
         string refused =
             $"{lines[0]} HTTP/1.1\r\nHost: localhost\r\n{headers}Content-Type: {contentType}\r\nContent-Length: {sent.Length}\r\n\r\n{sent}";
 
-        string answers = await RawRequest.SendAsync(
+        string responses = await RawRequest.SendAsync(
             fixture.Service.Address,
             $"{refused}GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
         );
 
-        Assert.StartsWith($"HTTP/1.1 {status} ", answers, StringComparison.Ordinal);
-        Assert.Contains("HTTP/1.1 200 ", answers, StringComparison.Ordinal);
+        Assert.StartsWith($"HTTP/1.1 {status} ", responses, StringComparison.Ordinal);
+        Assert.Contains("HTTP/1.1 200 ", responses, StringComparison.Ordinal);
     }
 
-    private async Task<Answer> RefusedAsync(Func<Task<Answer>> call, int status = 400, string code = "invalid-request")
+    private async Task<Response> RefusedAsync(Func<Task<Response>> call, int status = 400, string code = "invalid-request")
     {
         IReadOnlyList<string> before = await fixture.Tree.ResourcesAsync();
 
-        Answer answer = await call();
+        Response response = await call();
 
-        answer.ExpectProblem(status, code);
+        response.ExpectProblem(status, code);
         Assert.Empty((await fixture.Tree.ResourcesAsync()).Except(before));
-        return answer;
+        return response;
     }
 }

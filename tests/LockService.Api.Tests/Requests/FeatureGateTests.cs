@@ -28,10 +28,10 @@ public sealed class FeatureGateTests(ServiceFixture fixture)
             foreach (RouteEndpoint route in own)
             {
                 var method = new HttpMethod(route.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]);
-                Answer answer = await service.Caller.SendAsync(method, Regex.Replace(route.RoutePattern.RawText!, "{.*?}", "1"), null);
+                Response response = await service.Caller.SendAsync(method, Regex.Replace(route.RoutePattern.RawText!, "{.*?}", "1"), null);
 
-                answer.ExpectProblem(404, Code);
-                Assert.Matches($"'{feature}'.*LockService:DisabledFeatures", answer.Text("detail"));
+                response.ExpectProblem(404, Code);
+                Assert.Matches($"'{feature}'.*LockService:DisabledFeatures", response.Text("detail"));
             }
         }
     }

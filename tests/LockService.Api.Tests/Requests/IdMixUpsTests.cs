@@ -76,26 +76,29 @@ public sealed class IdMixUpsTests(ServiceFixture fixture)
         string? Fill(string? text) => text?.Replace("NAME", _name, StringComparison.Ordinal).Replace("ID", id, StringComparison.Ordinal);
         string[] line = Fill(request)!.Split(' ');
 
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Parse(line[0]), $"/v1/{line[1]}", Fill(body));
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Parse(line[0]), $"/v1/{line[1]}", Fill(body));
 
-        Assert.Contains(Fill(expected)!, answer.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
-        Assert.DoesNotContain(id, answer.Body, StringComparison.Ordinal);
+        Assert.Contains(Fill(expected)!, response.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
+        Assert.DoesNotContain(id, response.Body, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Lease_from_another_queue_is_lost_and_the_error_mentions_that_possibility()
     {
-        Answer answer = await fixture.Caller.PostAsync("/v1/queues/other/ack", $$"""{"leaseIds":["{{await CreateAsync("delivery")}}"]}""");
+        Response response = await fixture.Caller.PostAsync(
+            "/v1/queues/other/ack",
+            $$"""{"leaseIds":["{{await CreateAsync("delivery")}}"]}"""
+        );
 
-        Assert.Contains("another queue", answer.ExpectProblem(410, "lease-lost").Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("another queue", response.ExpectProblem(410, "lease-lost").Text("detail"), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Verify_calls_the_lease_of_another_lock_invalid()
     {
-        Answer answer = await fixture.Caller.PostAsync("/v1/locks/other/verify", $$"""{"leaseId":"{{await CreateAsync("lock")}}"}""");
+        Response response = await fixture.Caller.PostAsync("/v1/locks/other/verify", $$"""{"leaseId":"{{await CreateAsync("lock")}}"}""");
 
-        Assert.False((bool)answer.Expect(200).Json["valid"]!);
+        Assert.False((bool)response.Expect(200).Json["valid"]!);
     }
 
     private async Task<string> CreateAsync(string kind)
@@ -107,7 +110,7 @@ public sealed class IdMixUpsTests(ServiceFixture fixture)
 
         if (kind is "lock" or "token")
         {
-            Answer grant = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire")).Expect(200);
+            Response grant = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire")).Expect(200);
             return grant.Json[kind == "lock" ? "leaseId" : "fencingToken"]!.ToString();
         }
 

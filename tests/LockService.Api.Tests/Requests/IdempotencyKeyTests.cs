@@ -15,9 +15,9 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     [Fact]
     public async Task Retried_increment_is_replayed_with_the_replayed_header()
     {
-        Answer first = await PostAsync(_counter, "k", """{"by":5}""");
-        Answer again = await PostAsync(_counter, "k", """{"by":5}""");
-        Answer other = await PostAsync(_counter, "l", """{"by":5}""");
+        Response first = await PostAsync(_counter, "k", """{"by":5}""");
+        Response again = await PostAsync(_counter, "k", """{"by":5}""");
+        Response other = await PostAsync(_counter, "l", """{"by":5}""");
 
         Assert.Equal(first.Expect(200).Body, again.Expect(200).Body);
         Assert.False(first.Headers.ContainsKey("Idempotency-Replayed"));
@@ -50,7 +50,7 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     {
         await PostAsync(_counter, "k 1");
 
-        Answer again = await PostAsync(_counter.Replace("/v1/counters/", "/V1/Counters/", StringComparison.Ordinal) + "/", "\"k 1\"");
+        Response again = await PostAsync(_counter.Replace("/v1/counters/", "/V1/Counters/", StringComparison.Ordinal) + "/", "\"k 1\"");
 
         Assert.Equal(1, again.Expect(200).Number("value"));
     }
@@ -67,19 +67,19 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     [Fact]
     public async Task Enqueue_dequeue_and_ack_are_applied_once()
     {
-        Answer[] enqueued =
+        Response[] enqueued =
         [
             await PostAsync($"{_queue}/enqueue", "e", """{"body":1}"""),
             await PostAsync($"{_queue}/enqueue", "e", """{"body":1}"""),
         ];
-        Answer[] dequeued =
+        Response[] dequeued =
         [
             await PostAsync($"{_queue}/dequeue", "d", """{"max":9}"""),
             await PostAsync($"{_queue}/dequeue", "d", """{"max":9}"""),
         ];
         string lease = (string)dequeued[0].Json["messages"]![0]!["leaseId"]!;
         string ack = $$"""{"leaseIds":["{{lease}}"]}""";
-        Answer[] acked = [await PostAsync($"{_queue}/ack", "a", ack), await PostAsync($"{_queue}/ack", "a", ack)];
+        Response[] acked = [await PostAsync($"{_queue}/ack", "a", ack), await PostAsync($"{_queue}/ack", "a", ack)];
 
         Assert.Equal(enqueued[0].Expect(201).Body, enqueued[1].Expect(201).Body);
         Assert.Single(dequeued[0].Expect(200).Json["messages"]!.AsArray());
@@ -92,15 +92,15 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     public async Task Acquire_renew_and_release_are_applied_once()
     {
         string path = $"/v1/locks/{Guid.NewGuid():n}";
-        Answer[] granted = [await PostAsync($"{path}/acquire", "a"), await PostAsync($"{path}/acquire", "a")];
+        Response[] granted = [await PostAsync($"{path}/acquire", "a"), await PostAsync($"{path}/acquire", "a")];
         string lease = $$"""{"leaseId":"{{granted[0].Expect(200).Text("leaseId")}}"}""";
-        Answer[] renewed = [await PostAsync($"{path}/renew", "r", lease), await PostAsync($"{path}/renew", "r", lease)];
-        Answer[] released = [await PostAsync($"{path}/release", "x", lease), await PostAsync($"{path}/release", "x", lease)];
+        Response[] renewed = [await PostAsync($"{path}/renew", "r", lease), await PostAsync($"{path}/renew", "r", lease)];
+        Response[] released = [await PostAsync($"{path}/release", "x", lease), await PostAsync($"{path}/release", "x", lease)];
 
-        foreach (Answer[] answers in (Answer[][])[granted, renewed])
+        foreach (Response[] responses in (Response[][])[granted, renewed])
         {
             Assert.All((string[])["leaseId", "fencingToken", "ttlMs", "acquiredAt", "owner"], member =>
-                Assert.Equal(answers[0].Expect(200).Json[member]!.ToJsonString(), answers[1].Expect(200).Json[member]!.ToJsonString())
+                Assert.Equal(responses[0].Expect(200).Json[member]!.ToJsonString(), responses[1].Expect(200).Json[member]!.ToJsonString())
             );
         }
 
@@ -108,7 +108,7 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
         Assert.False(renewed[1].Headers.ContainsKey("Idempotency-Replayed"));
         released[0].Expect(204);
         released[1].ExpectProblem(410, "lease-lost");
-        Answer late = await PostAsync($"{path}/acquire", "a");
+        Response late = await PostAsync($"{path}/acquire", "a");
         late.ExpectProblem(410, "lease-lost");
         Assert.False(late.Headers.ContainsKey("Idempotency-Replayed"));
     }
@@ -118,17 +118,17 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     {
         const string Patient = """{"waitMs":600000}""";
         string path = $"/v1/locks/{Guid.NewGuid():n}";
-        Answer held = await fixture.Caller.PostAsync($"{path}/acquire");
+        Response held = await fixture.Caller.PostAsync($"{path}/acquire");
 
         (await HurryAsync("wait=0")).ExpectProblem(409, "lock-held");
         (await HurryAsync("respond-async, Wait=0")).ExpectProblem(409, "lock-held");
         await fixture.Caller.PostAsync($"{path}/release", $$"""{"leaseId":"{{held.Expect(200).Text("leaseId")}}"}""");
-        Answer granted = await PostAsync($"{path}/acquire", "a", Patient);
+        Response granted = await PostAsync($"{path}/acquire", "a", Patient);
 
         Assert.Equal(granted.Expect(200).Text("leaseId"), (await HurryAsync("wait=0")).Expect(200).Text("leaseId"));
         Assert.Equal(granted.Text("leaseId"), (await HurryAsync("wait=soon, ;=")).Expect(200).Text("leaseId"));
 
-        Task<Answer> HurryAsync(string preference) =>
+        Task<Response> HurryAsync(string preference) =>
             fixture.Caller.SendAsync(HttpMethod.Post, $"{path}/acquire", Patient, ("Idempotency-Key", "a"), ("Prefer", preference));
     }
 
@@ -136,12 +136,12 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     public async Task Counter_set_and_delete_are_applied_once()
     {
         string path = $"/v1/counters/{Guid.NewGuid():n}";
-        Answer[] set =
+        Response[] set =
         [
             await SendAsync(HttpMethod.Put, path, "s", """{"value":7}"""),
             await SendAsync(HttpMethod.Put, path, "s", """{"value":7}"""),
         ];
-        Answer[] removed = [await SendAsync(HttpMethod.Delete, path, "d", null), await SendAsync(HttpMethod.Delete, path, "d", null)];
+        Response[] removed = [await SendAsync(HttpMethod.Delete, path, "d", null), await SendAsync(HttpMethod.Delete, path, "d", null)];
 
         Assert.Equal(set[0].Expect(200).Body, set[1].Expect(200).Body);
         Assert.Equal(set[0].Headers["ETag"], set[1].Headers["ETag"]);
@@ -157,7 +157,7 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     [Fact]
     public async Task Default_key_of_the_OpenAPI_document_is_empty_and_counts_as_none()
     {
-        Answer document = await fixture.Caller.GetAsync("/openapi.json");
+        Response document = await fixture.Caller.GetAsync("/openapi.json");
         JsonNode parameter = document.Json["components"]!["parameters"]!
             .AsObject()
             .Single(shared => (string?)shared.Value!["name"] == "Idempotency-Key")
@@ -211,8 +211,8 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     [Fact]
     public void Repeated_key_header_is_rejected() => Assert.Null(IdempotencyKey.Parse(new StringValues(["k", "k"])));
 
-    private Task<Answer> PostAsync(string path, string key, string? json = null) => SendAsync(HttpMethod.Post, path, key, json);
+    private Task<Response> PostAsync(string path, string key, string? json = null) => SendAsync(HttpMethod.Post, path, key, json);
 
-    private Task<Answer> SendAsync(HttpMethod method, string path, string key, string? json) =>
+    private Task<Response> SendAsync(HttpMethod method, string path, string key, string? json) =>
         fixture.Caller.SendAsync(method, path, json, ("Idempotency-Key", key));
 }

@@ -26,11 +26,11 @@ public sealed partial class IgnoredInputTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire")).Expect(200);
 
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/locks/{_name}{query}", body, (header, value));
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/locks/{_name}{query}", body, (header, value));
 
         Assert.Contains(
             "POST /v1/locks/{name}/release",
-            answer.ExpectProblem(400, "invalid-request").Text("detail"),
+            response.ExpectProblem(400, "invalid-request").Text("detail"),
             StringComparison.Ordinal
         );
         Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Json["held"]!);
@@ -51,10 +51,10 @@ public sealed partial class IgnoredInputTests(ServiceFixture fixture)
         Assert.True(operations.Length > 40, $"Only {operations.Length} operations were found.");
         foreach ((string method, string path) in operations)
         {
-            Answer answer = await fixture.Caller.SendAsync(HttpMethod.Parse(method), path, Body);
+            Response response = await fixture.Caller.SendAsync(HttpMethod.Parse(method), path, Body);
 
-            Assert.True((int)answer.Status == 400, $"{method} {path}: {answer}");
-            answer.ExpectErrors("body");
+            Assert.True((int)response.Status == 400, $"{method} {path}: {response}");
+            response.ExpectErrors("body");
         }
     }
 
@@ -73,9 +73,9 @@ public sealed partial class IgnoredInputTests(ServiceFixture fixture)
     [Fact]
     public async Task Empty_chunked_body_is_accepted()
     {
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/locks/{_name}", "", ("Transfer-Encoding", "chunked"));
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/locks/{_name}", "", ("Transfer-Encoding", "chunked"));
 
-        Assert.NotEqual(400, (int)answer.Status);
+        Assert.NotEqual(400, (int)response.Status);
     }
 
     [Theory]
@@ -83,9 +83,9 @@ public sealed partial class IgnoredInputTests(ServiceFixture fixture)
     [InlineData("If-None-Match", "*")]
     public async Task Write_with_an_unsupported_precondition_changes_nothing(string header, string value)
     {
-        Answer answer = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", null, (header, value));
+        Response response = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", null, (header, value));
 
-        answer.ExpectProblem(400, "invalid-request").ExpectErrors(header);
+        response.ExpectProblem(400, "invalid-request").ExpectErrors(header);
         Assert.False((bool)(await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Json["held"]!);
     }
 
@@ -94,9 +94,9 @@ public sealed partial class IgnoredInputTests(ServiceFixture fixture)
     [InlineData("GET", "", false)]
     public async Task Unknown_query_parameter_suggests_a_body_only_if_the_operation_takes_one(string method, string action, bool suggests)
     {
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Parse(method), $"/v1/locks/{_name}{action}?ttlMs=5000", null);
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Parse(method), $"/v1/locks/{_name}{action}?ttlMs=5000", null);
 
-        Assert.Equal(suggests, answer.ExpectProblem(400, "invalid-request").Text("detail").Contains("body", StringComparison.Ordinal));
+        Assert.Equal(suggests, response.ExpectProblem(400, "invalid-request").Text("detail").Contains("body", StringComparison.Ordinal));
     }
 
     [GeneratedRegex(@"\{\w+\}")]

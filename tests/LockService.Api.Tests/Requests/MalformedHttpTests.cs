@@ -11,10 +11,10 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
         string head =
             "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 30000000\r\n\r\n{";
 
-        string answer = await RawRequest.SendAsync(fixture.Service.Address, head);
+        string response = await RawRequest.SendAsync(fixture.Service.Address, head);
 
-        Assert.StartsWith("HTTP/1.1 413 ", answer, StringComparison.Ordinal);
-        Assert.Contains("/problems/too-large", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
+        Assert.Contains("/problems/too-large", response, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -25,10 +25,10 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
         string head =
             $"POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n";
 
-        string answer = await RawRequest.SendAsync(fixture.Service.Address, head + new string(' ', length));
+        string response = await RawRequest.SendAsync(fixture.Service.Address, head + new string(' ', length));
 
-        Assert.StartsWith("HTTP/1.1 413 ", answer, StringComparison.Ordinal);
-        Assert.Contains("/problems/too-large", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
+        Assert.Contains("/problems/too-large", response, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -38,10 +38,10 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
             "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n";
         string chunk = $"10000\r\n{new string(' ', 0x10000)}\r\n";
 
-        string answer = await RawRequest.SendAsync(fixture.Service.Address, head + string.Concat(Enumerable.Repeat(chunk, 17)));
+        string response = await RawRequest.SendAsync(fixture.Service.Address, head + string.Concat(Enumerable.Repeat(chunk, 17)));
 
-        Assert.StartsWith("HTTP/1.1 413 ", answer, StringComparison.Ordinal);
-        Assert.Contains("/problems/too-large", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
+        Assert.Contains("/problems/too-large", response, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -66,11 +66,11 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
     {
         IReadOnlyList<string> before = await fixture.Tree.ResourcesAsync();
 
-        string answer = await RawRequest.SendAsync(fixture.Service.Address, request);
+        string response = await RawRequest.SendAsync(fixture.Service.Address, request);
 
-        Assert.StartsWith($"HTTP/1.1 {status} ", answer, StringComparison.Ordinal);
-        Assert.Contains("application/problem+json", answer, StringComparison.Ordinal);
-        Assert.Contains("/problems/invalid-request", answer, StringComparison.Ordinal);
+        Assert.StartsWith($"HTTP/1.1 {status} ", response, StringComparison.Ordinal);
+        Assert.Contains("application/problem+json", response, StringComparison.Ordinal);
+        Assert.Contains("/problems/invalid-request", response, StringComparison.Ordinal);
         Assert.Empty((await fixture.Tree.ResourcesAsync()).Except(before));
     }
 }

@@ -23,10 +23,10 @@ public class NameInPathTests(ServiceFixture fixture)
     [InlineData("rate-limits", "/take", """{"limit":2,"windowMs":600000}""")]
     public async Task Resource_is_used_read_and_listed_under_its_name(string kind, string verb, string body)
     {
-        Answer used = await fixture.Caller.PostAsync($"/v1/{kind}/{Escaped}{verb}", body);
+        Response used = await fixture.Caller.PostAsync($"/v1/{kind}/{Escaped}{verb}", body);
         Assert.InRange((int)used.Status, 200, 204);
 
-        Answer read = (
+        Response read = (
             await fixture.Caller.GetAsync(
                 $"/v1/{kind}/{Escaped.Replace("%2F", "%2f", StringComparison.Ordinal).Replace("%2B", "+", StringComparison.Ordinal)}"
             )
@@ -44,7 +44,7 @@ public class NameInPathTests(ServiceFixture fixture)
     [Fact]
     public async Task Lease_is_renewed_read_and_released_by_its_id_however_it_is_escaped()
     {
-        Answer lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200);
+        Response lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200);
         string id = lease.Text("leaseId");
 
         Assert.Matches("^[A-Za-z0-9_~-]+$", id);
@@ -82,8 +82,8 @@ public class NameInPathTests(ServiceFixture fixture)
         ];
         foreach (string name in names)
         {
-            Answer answer = await fixture.Caller.PostAsync($"/v1/counters/{Uri.EscapeDataString(top + name)}/increment");
-            Assert.Equal((top + name, 1), (answer.Expect(200).Text("name"), answer.Number("value")));
+            Response response = await fixture.Caller.PostAsync($"/v1/counters/{Uri.EscapeDataString(top + name)}/increment");
+            Assert.Equal((top + name, 1), (response.Expect(200).Text("name"), response.Number("value")));
         }
 
         var listed = new List<string>();
@@ -125,7 +125,7 @@ public class NameInPathTests(ServiceFixture fixture)
     {
         string name = Uri.EscapeDataString($"{Guid.NewGuid():n}\", \"forged\";r=0\\");
 
-        Answer taken = await fixture.Caller.PostAsync($"/v1/rate-limits/{name}/take", """{"limit":2,"windowMs":60000}""");
+        Response taken = await fixture.Caller.PostAsync($"/v1/rate-limits/{name}/take", """{"limit":2,"windowMs":60000}""");
 
         Assert.StartsWith($"\"{name}\";r=1;", taken.Expect(200).Headers["RateLimit"], StringComparison.Ordinal);
     }
@@ -158,7 +158,7 @@ public class NameInPathTests(ServiceFixture fixture)
     public async Task Waiter_gets_a_lock_with_a_special_name_when_it_is_released()
     {
         string first = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200).Text("leaseId");
-        Task<Answer> second = fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire", """{"waitMs":600000}""");
+        Task<Response> second = fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire", """{"waitMs":600000}""");
         await Eventually.TrueAsync("the request is waiting", async () =>
             (await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Number("queueLength") == 1
         );
@@ -255,7 +255,7 @@ public class NameInPathTests(ServiceFixture fixture)
             List<string> prefixes = [];
             for (string? after = ""; after is not null; )
             {
-                Answer page = (
+                Response page = (
                     await fixture.Caller.GetAsync(
                         $"/v1/{kind}?delimiter=/&limit={limit}&prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}"
                     )

@@ -64,7 +64,7 @@ public sealed class PathBaseTests(PathBaseTests.PrefixedService fixture) : IClas
     [InlineData("/nothing/like/any/known/route/at/all", $"See {Prefix}/openapi.yaml")]
     public async Task Problem_links_and_hints_include_the_prefix(string path, string hint)
     {
-        Answer problem = (await Caller.PostAsync(Prefix + path)).Expect(404);
+        Response problem = (await Caller.PostAsync(Prefix + path)).Expect(404);
 
         Assert.StartsWith($"There is no route '{Prefix}{path}'.", problem.Text("detail"), StringComparison.Ordinal);
         Assert.Contains(hint, problem.Text("detail"), StringComparison.Ordinal);

@@ -13,9 +13,9 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [InlineData("/nowhere")]
     public async Task Responses_are_not_cacheable(string path)
     {
-        Answer answer = await fixture.Caller.GetAsync(path);
+        Response response = await fixture.Caller.GetAsync(path);
 
-        Assert.Equal("no-store", answer.Headers["Cache-Control"]);
+        Assert.Equal("no-store", response.Headers["Cache-Control"]);
     }
 
     [Theory]
@@ -29,8 +29,8 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [InlineData("/healthz")]
     public async Task HEAD_matches_GET_without_a_body(string path)
     {
-        Answer got = await fixture.Caller.GetAsync(path);
-        Answer head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
+        Response got = await fixture.Caller.GetAsync(path);
+        Response head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
 
         Assert.Empty(head.Expect((int)got.Status).Body);
         Assert.Equal(got.Headers["Content-Type"], head.Headers["Content-Type"]);
@@ -41,9 +41,9 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [InlineData("/nowhere")]
     public async Task The_callers_request_id_is_echoed(string path)
     {
-        Answer answer = await fixture.Caller.GetAsync(path, ("X-Request-Id", "caller-7.a"));
+        Response response = await fixture.Caller.GetAsync(path, ("X-Request-Id", "caller-7.a"));
 
-        Assert.Equal("caller-7.a", answer.Headers["X-Request-Id"]);
+        Assert.Equal("caller-7.a", response.Headers["X-Request-Id"]);
     }
 
     [Theory]
@@ -55,18 +55,18 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     {
         string id = given == "x{129}" ? new string('x', 129) : given;
 
-        Answer answer = await fixture.Caller.GetAsync("/livez", ("X-Request-Id", id));
+        Response response = await fixture.Caller.GetAsync("/livez", ("X-Request-Id", id));
 
-        answer.Expect(200);
-        Assert.NotEqual(id, answer.Headers["X-Request-Id"]);
-        Assert.NotEmpty(answer.Headers["X-Request-Id"]);
+        response.Expect(200);
+        Assert.NotEqual(id, response.Headers["X-Request-Id"]);
+        Assert.NotEmpty(response.Headers["X-Request-Id"]);
     }
 
     [Fact]
     public async Task Requests_without_an_id_get_different_ones()
     {
-        Answer first = await fixture.Caller.GetAsync("/livez");
-        Answer second = await fixture.Caller.GetAsync("/livez");
+        Response first = await fixture.Caller.GetAsync("/livez");
+        Response second = await fixture.Caller.GetAsync("/livez");
 
         Assert.NotEqual(first.Headers["X-Request-Id"], second.Headers["X-Request-Id"]);
     }
@@ -74,12 +74,12 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [Fact]
     public async Task Problem_has_the_trace_id_of_the_request()
     {
-        Answer answer = await fixture.Caller.GetAsync(
+        Response response = await fixture.Caller.GetAsync(
             "/nowhere",
             ("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
         );
 
-        Assert.Equal("4bf92f3577b34da6a3ce929d0e0e4736", answer.ExpectProblem(404, "not-found").Text("traceId"));
+        Assert.Equal("4bf92f3577b34da6a3ce929d0e0e4736", response.ExpectProblem(404, "not-found").Text("traceId"));
     }
 
     [Fact]
@@ -100,10 +100,10 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [Fact]
     public async Task Wrong_method_returns_405_with_the_allowed_methods()
     {
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Put, "/v1/locks/a/acquire", null);
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Put, "/v1/locks/a/acquire", null);
 
-        answer.ExpectProblem(405, "method-not-allowed");
-        Assert.Equal("POST", answer.Headers["Allow"]);
+        response.ExpectProblem(405, "method-not-allowed");
+        Assert.Equal("POST", response.Headers["Allow"]);
     }
 
     [Theory]
@@ -117,17 +117,17 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     {
         (string, string)[] headers = contentType is null ? [] : [("Content-Type", contentType)];
 
-        Answer answer = await fixture.Caller.PostAsync($"/v1/locks/{Guid.NewGuid()}/acquire", body, headers);
+        Response response = await fixture.Caller.PostAsync($"/v1/locks/{Guid.NewGuid()}/acquire", body, headers);
 
-        Assert.Equal(30_000, answer.Expect(200).Number("ttlMs"));
+        Assert.Equal(30_000, response.Expect(200).Number("ttlMs"));
     }
 
     [Fact]
     public async Task Names_may_be_escaped_in_paths()
     {
-        Answer answer = await fixture.Caller.PostAsync("/v1/locks/team%3Areport%401%7E/acquire");
+        Response response = await fixture.Caller.PostAsync("/v1/locks/team%3Areport%401%7E/acquire");
 
-        Assert.Equal("team:report@1~", answer.Expect(200).Text("name"));
+        Assert.Equal("team:report@1~", response.Expect(200).Text("name"));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class RequestConventionsTests(ServiceFixture fixture)
     [Fact]
     public async Task Neither_secrets_nor_contents_are_logged()
     {
-        Answer granted = await fixture.Caller.PostAsync(
+        Response granted = await fixture.Caller.PostAsync(
             "/v1/locks/secret-test/acquire",
             """{"owner":"owner-not-logged","metadata":{"k":"metadata-not-logged"}}"""
         );

@@ -24,7 +24,7 @@ public sealed class HeartbeatsTests
         (await caller.PostAsync("/v1/locks/b/acquire", LongWait)).Expect(200);
         const string take = """{"limit":1,"windowMs":90000,"waitMs":100000}""";
         (await caller.PostAsync("/v1/rate-limits/r/take", take)).Expect(200);
-        Task<Answer> plain = caller.PostAsync("/v1/locks/b/acquire", LongWait);
+        Task<Response> plain = caller.PostAsync("/v1/locks/b/acquire", LongWait);
 
         StreamReader[] bodies = await Task.WhenAll(
             OpenAsync(service, "/v1/locks/a/acquire", LongWait),
@@ -35,14 +35,14 @@ public sealed class HeartbeatsTests
         );
 
         (await caller.PostAsync("/v1/locks/a/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
-        Answer grant = (await EnclosedAsync(bodies[0])).Expect(200);
+        Response grant = (await EnclosedAsync(bodies[0])).Expect(200);
         Assert.Equal(("a", '\n'), (grant.Text("name"), grant.Body[^1]));
 
         (await caller.PostAsync("/v1/rate-limits/r/give-back", """{"cost":1}""")).Expect(204);
         Assert.Contains("ratelimit-policy", (await EnclosedAsync(bodies[1])).Expect(200).Headers);
 
         await caller.SendAsync(HttpMethod.Put, "/v1/config/c", "\ntwo\nlines", ("Content-Type", "text/csv"));
-        Answer value = (await EnclosedAsync(bodies[2])).Expect(200);
+        Response value = (await EnclosedAsync(bodies[2])).Expect(200);
         Assert.Equal(("text/csv", "\ntwo\nlines"), (value.Headers["content-type"], value.Body));
 
         await caller.SendAsync(HttpMethod.Put, "/v1/config/empty", "", ("Content-Type", "text/plain"));
@@ -51,7 +51,7 @@ public sealed class HeartbeatsTests
         // The rest of the first heartbeat, and the start of the second.
         Assert.Equal(4, await bodies[4].ReadBlockAsync(new char[4]));
         service.Services.GetRequiredService<Coordination>().Drain();
-        Answer failure = (await EnclosedAsync(bodies[4])).Expect(503);
+        Response failure = (await EnclosedAsync(bodies[4])).Expect(503);
         Assert.Equal(("draining", "1"), (failure.Text("code"), failure.Headers["retry-after"]));
         (await plain).ExpectProblem(503, "draining");
     }
@@ -64,7 +64,7 @@ public sealed class HeartbeatsTests
             "--LockService:StoreDeadlineMs=100"
         );
 
-        Answer failure = (await service.Caller.PostAsync("/v1/counters/c/increment")).Expect(503);
+        Response failure = (await service.Caller.PostAsync("/v1/counters/c/increment")).Expect(503);
 
         Assert.Equal("close", failure.Headers["Connection"]);
     }
@@ -86,13 +86,13 @@ public sealed class HeartbeatsTests
         return body;
     }
 
-    private static async Task<Answer> EnclosedAsync(StreamReader body)
+    private static async Task<Response> EnclosedAsync(StreamReader body)
     {
         using (body)
         {
             string[] parts = (await body.ReadToEndAsync()).TrimStart('\n').Split('\n', 2);
             JsonNode head = JsonNode.Parse(parts[0])!;
-            return new Answer((HttpStatusCode)(int)head["status"]!, parts[1], head["headers"].Deserialize<Dictionary<string, string>>()!);
+            return new Response((HttpStatusCode)(int)head["status"]!, parts[1], head["headers"].Deserialize<Dictionary<string, string>>()!);
         }
     }
 }

@@ -11,7 +11,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_returns_the_documented_fields_and_the_holder_is_visible()
     {
-        Answer granted = (
+        Response granted = (
             await PostAsync("acquire", """{"permits":2,"limit":5,"ttlMs":45000,"owner":"me","metadata":{"job":"42"}}""")
         ).Expect(200);
 
@@ -20,12 +20,12 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
             granted.Json.Select(member => member.Key)
         );
         Assert.Equal((2, 45_000), (granted.Number("permits"), granted.Number("ttlMs")));
-        Answer state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
+        Response state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
         Assert.Equal(["name", "limit", "available", "holders", "waiters", "queueLength"], state.Json.Select(member => member.Key));
         Assert.Equal((5, 3), (state.Number("limit"), state.Number("available")));
         JsonObject holder = state.Json["holders"]![0]!.AsObject();
         Assert.Equal(["owner", "permits", "fencingToken", "acquiredAt", "remainingMs", "metadata"], holder.Select(member => member.Key));
-        Answer lease = (await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}")).Expect(200);
+        Response lease = (await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}")).Expect(200);
         Assert.Equal(("semaphore", 2, false), (lease.Text("kind"), lease.Number("permits"), lease.Json.ContainsKey("mode")));
         (await PostAsync("renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""")).Expect(200);
         (await PostAsync("release", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""")).Expect(204);
@@ -36,9 +36,9 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Acquire_with_the_current_lease_id_returns_it_without_more_permits()
     {
-        Answer granted = (await PostAsync("acquire", """{"permits":2,"limit":2,"ttlMs":45000}""")).Expect(200);
+        Response granted = (await PostAsync("acquire", """{"permits":2,"limit":2,"ttlMs":45000}""")).Expect(200);
 
-        Answer again = (await PostAsync("acquire", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""")).Expect(200);
+        Response again = (await PostAsync("acquire", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""")).Expect(200);
 
         Assert.Equal((granted.Text("leaseId"), 2, 60_000), (again.Text("leaseId"), again.Number("permits"), again.Number("ttlMs")));
         Assert.Single((await fixture.Caller.GetAsync(_semaphore)).Json["holders"]!.AsArray());
@@ -53,13 +53,13 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         (await PutAsync("""{"limit":2}""")).Expect(200);
         (await PostAsync("acquire", """{"permits":2}""")).Expect(200);
 
-        Answer refused = await PostAsync("acquire", """{"waitMs":100}""");
+        Response refused = await PostAsync("acquire", """{"waitMs":100}""");
         refused.ExpectProblem(409, "no-permits");
         Assert.Equal((2, 0, 0), (refused.Number("limit"), refused.Number("available"), refused.Number("queueLength")));
         Assert.Single(refused.Json["holders"]!.AsArray());
         Assert.True(refused.Number("retryAfterMs") > 0);
         Assert.True(refused.Headers.ContainsKey("Retry-After"));
-        Answer other = await PostAsync("acquire", """{"limit":3}""");
+        Response other = await PostAsync("acquire", """{"limit":3}""");
         other.ExpectProblem(409, "limit-mismatch");
         Assert.Equal(2, other.Number("limit"));
         (await PostAsync("acquire", """{"permits":3}""")).ExpectProblem(400, "invalid-request").ExpectErrors("permits");
@@ -90,12 +90,12 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     public async Task Replay_returns_the_original_settings_despite_later_changes()
     {
         (string, string) key = ("Idempotency-Key", _semaphore);
-        Answer first = (await PutAsync("""{"limit":1}""", key)).Expect(200);
+        Response first = (await PutAsync("""{"limit":1}""", key)).Expect(200);
         (await PutAsync("""{"limit":9}""")).Expect(200);
-        Answer changed = (await PutAsync("""{"limit":1}""", key)).Expect(200);
+        Response changed = (await PutAsync("""{"limit":1}""", key)).Expect(200);
         (await DeleteAsync("")).Expect(204);
 
-        Answer removed = (await PutAsync("""{"limit":1}""", key)).Expect(200);
+        Response removed = (await PutAsync("""{"limit":1}""", key)).Expect(200);
 
         Assert.All([changed, removed], again =>
         {
@@ -111,8 +111,8 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/semaphores/{prefix}-b", """{"limit":2}""")).Expect(200);
         (await fixture.Caller.PostAsync($"/v1/semaphores/{prefix}-a/acquire", """{"limit":1}""")).Expect(200);
 
-        Answer all = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}")).Expect(200);
-        Answer first = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}&limit=1")).Expect(200);
+        Response all = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}")).Expect(200);
+        Response first = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}&limit=1")).Expect(200);
 
         Assert.Equal(
             [(0, $"{prefix}-a"), (2, $"{prefix}-b")],
@@ -171,11 +171,11 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [InlineData("?because=x")]
     public async Task Invalid_delete_is_rejected(string query) => (await DeleteAsync(query)).ExpectProblem(400, "invalid-request");
 
-    private Task<Answer> PostAsync(string verb, string? body = null) => fixture.Caller.PostAsync($"{_semaphore}/{verb}", body);
+    private Task<Response> PostAsync(string verb, string? body = null) => fixture.Caller.PostAsync($"{_semaphore}/{verb}", body);
 
-    private Task<Answer> PutAsync(string body, params (string, string)[] headers) =>
+    private Task<Response> PutAsync(string body, params (string, string)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Put, _semaphore, body, headers);
 
-    private Task<Answer> DeleteAsync(string query, params (string, string)[] headers) =>
+    private Task<Response> DeleteAsync(string query, params (string, string)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, _semaphore + query, null, headers);
 }

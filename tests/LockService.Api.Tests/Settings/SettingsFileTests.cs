@@ -43,7 +43,7 @@ public sealed class SettingsFileTests : IDisposable
         await ChangeAsync("""{"LockService":{"RequestsPerSecond":1}}""", "Applied the settings");
         Assert.Equal(("requests per second", 1), await RefusalAsync(() => caller.GetAsync("/v1/status")));
 
-        Task<Answer> WaitAsync() => caller.PostAsync("/v1/queues/empty/dequeue", """{"waitMs":60000}""");
+        Task<Response> WaitAsync() => caller.PostAsync("/v1/queues/empty/dequeue", """{"waitMs":60000}""");
 
         Task ChangeAsync(string json, string told)
         {
@@ -75,11 +75,13 @@ public sealed class SettingsFileTests : IDisposable
     public void Share_that_would_not_protect_the_other_principals_is_an_error(int percent, int errors) =>
         Assert.Equal(errors, TestSettings.ErrorsOf([$"--LockService:PrincipalSharePercent={percent}"]).Count);
 
-    private static async Task<(string What, long Limit)> RefusalAsync(Func<Task<Answer>> ask)
+    private static async Task<(string What, long Limit)> RefusalAsync(Func<Task<Response>> ask)
     {
-        Answer answer = null!;
-        await Eventually.TrueAsync("the request is rejected", async () => (answer = await ask()).Status == HttpStatusCode.TooManyRequests);
-        return (answer.Text("what"), answer.Number("limit"));
+        Response response = null!;
+        await Eventually.TrueAsync("the request is rejected", async () =>
+            (response = await ask()).Status == HttpStatusCode.TooManyRequests
+        );
+        return (response.Text("what"), response.Number("limit"));
     }
 
     private void Write(string json)

@@ -30,7 +30,7 @@ public sealed class StallTests(KeyedService service) : IClassFixture<KeyedServic
         List<BlockedPeriod> periods = [];
         foreach ((string name, int minutes) in new[] { ("open-brief", 9), ("open-long", 11), ("secret", 11) })
         {
-            Answer grant = (await holder.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
+            Response grant = (await holder.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
             long now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
             periods.Add(new("locks", name, now, now + (minutes * 60_000)) { Token = grant.Number("fencingToken") });
         }
@@ -40,7 +40,7 @@ public sealed class StallTests(KeyedService service) : IClassFixture<KeyedServic
         await store.CreateAsync("/lockservice/blocking", JsonSerializer.SerializeToUtf8Bytes(periods, JsonSerializerOptions.Web));
         Caller reader = await service.AddAsync("reader", "read locks/open-*");
 
-        Answer waits = (await reader.GetAsync("/v1/waits")).Expect(200);
+        Response waits = (await reader.GetAsync("/v1/waits")).Expect(200);
 
         Assert.Equal("""[{"kind":"locks","name":"open-long","owner":"a","blockingMs":660000}]""", waits.Json["stuck"]!.ToJsonString());
     }

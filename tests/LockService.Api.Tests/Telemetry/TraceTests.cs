@@ -56,7 +56,7 @@ public sealed class TraceTests(MeasuredService service)
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string leaseId = (await service.Caller.PostAsync("/v1/locks/slow/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
-        Task<Answer> slow = service.Caller.PostAsync(
+        Task<Response> slow = service.Caller.PostAsync(
             "/v1/locks/slow/acquire",
             """{"waitMs":120000}""",
             ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01")

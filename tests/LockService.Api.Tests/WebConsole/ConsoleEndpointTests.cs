@@ -12,21 +12,21 @@ public sealed class ConsoleEndpointTests(ServiceFixture fixture)
     [InlineData("/console/icon.svg", "image/svg+xml")]
     public async Task Each_file_comes_with_its_type_and_the_strict_policy(string path, string type)
     {
-        Answer answer = (await fixture.Caller.GetAsync(path)).Expect(200);
+        Response response = (await fixture.Caller.GetAsync(path)).Expect(200);
 
-        Assert.Equal(type, answer.Headers["Content-Type"]);
+        Assert.Equal(type, response.Headers["Content-Type"]);
         Assert.StartsWith(
             "default-src 'none'; script-src 'self'; style-src 'self';",
-            answer.Headers["Content-Security-Policy"],
+            response.Headers["Content-Security-Policy"],
             StringComparison.Ordinal
         );
-        Assert.Equal("DENY", answer.Headers["X-Frame-Options"]);
+        Assert.Equal("DENY", response.Headers["X-Frame-Options"]);
     }
 
     [Fact]
     public async Task Root_path_redirects_browsers_to_the_console()
     {
-        Answer browser = await fixture.Caller.GetAsync("/", ("Accept", "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"));
+        Response browser = await fixture.Caller.GetAsync("/", ("Accept", "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"));
 
         Assert.Contains("console/app.js", browser.Expect(200).Body, StringComparison.Ordinal);
         (await fixture.Caller.GetAsync("/", ("Accept", "*/*"))).ExpectProblem(404, "not-found");
@@ -37,7 +37,7 @@ public sealed class ConsoleEndpointTests(ServiceFixture fixture)
     {
         string page = (await fixture.Caller.GetAsync("/swagger/index.html")).Expect(200).Body;
         string settings = (await fixture.Caller.GetAsync("/swagger/index.js")).Expect(200).Body;
-        Answer document = (await fixture.Caller.GetAsync("/openapi.json")).Expect(200);
+        Response document = (await fixture.Caller.GetAsync("/openapi.json")).Expect(200);
 
         Assert.Contains("name=\"viewport\"", page, StringComparison.Ordinal);
         Assert.Contains("\"docExpansion\":\"list\"", settings, StringComparison.Ordinal);

@@ -7,7 +7,7 @@ namespace LockService.Cli.Tests.Windows;
 [Trait("Category", "Long")]
 public sealed class WineTests(WineFixture wine) : IClassFixture<WineFixture>
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Names the test's resource. As the number of pings, it also identifies the test's processes.</summary>
     private readonly string _name = $"{Random.Shared.Next(1_000_000_000, int.MaxValue)}";
@@ -137,7 +137,7 @@ public sealed class WineTests(WineFixture wine) : IClassFixture<WineFixture>
 
     private IEnumerable<int> Pings() => Processes("\0-n\0").Except(Processes("start"));
 
-    private Task TreeRunsAsync() => Eventually.TrueAsync("both pings run", () => Pings().Count() == 2, s_patience);
+    private Task TreeRunsAsync() => Eventually.TrueAsync("both pings run", () => Pings().Count() == 2, s_timeout);
 
     private Task TreeEndsAsync() => Eventually.TrueAsync("no process is left", () => WineFixture.FindProcesses(_name).Count == 0);
 }

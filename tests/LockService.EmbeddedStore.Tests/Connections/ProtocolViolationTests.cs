@@ -102,13 +102,13 @@ public sealed class ProtocolViolationTests : IAsyncLifetime
     [InlineData("stat", "Zookeeper version: ")]
     [InlineData("envi", "Environment:\nzookeeper.version=3.9.0-")]
     [InlineData("mntr", "zk_version\t3.9.0-")]
-    public void Four_letter_command_split_across_packets_gets_its_response(string word, string answer)
+    public void Four_letter_command_split_across_packets_gets_its_response(string word, string response)
     {
         using var client = new WireConnection(_store.Port!.Value);
         client.Send(Encoding.ASCII.GetBytes(word[..2]));
         client.Send(Encoding.ASCII.GetBytes(word[2..]));
 
-        Assert.StartsWith(answer, client.ReceiveText(), StringComparison.Ordinal);
+        Assert.StartsWith(response, client.ReceiveText(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -29,15 +29,15 @@ public sealed class BridgedAcquirerTests
 
     [Fact]
     public Task Grant_after_waiting_for_a_bridged_holder_has_its_full_ttl_and_reports_the_wait() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            string holder = await EnterAsync(site, "report");
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            string holder = await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromSeconds(20) }, default);
-            await site.PassAsync(TimeSpan.FromSeconds(45));
+            await cluster.PassAsync(TimeSpan.FromSeconds(45));
             Assert.False(waiting.IsCompleted);
 
-            await site.Observer.DeleteAsync(holder);
+            await cluster.Observer.DeleteAsync(holder);
 
             LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.Equal(TimeSpan.FromSeconds(20), grant.Ttl);
@@ -53,18 +53,18 @@ public sealed class BridgedAcquirerTests
     [InlineData("2147483647")]
     [InlineData("-2147483648")]
     public Task Acquire_fails_when_the_bridged_sequence_numbers_overflow(string number) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            string first = await EnterAsync(site, "report");
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            string first = await EnterAsync(cluster, "report");
             string holder = first[..^10] + number;
-            await site.Observer.CreateAsync(holder);
-            await site.Observer.DeleteAsync(first);
+            await cluster.Observer.CreateAsync(holder);
+            await cluster.Observer.DeleteAsync(first);
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => locks.AcquireAsync("report", s_try, default));
 
             await Eventually.TrueAsync("only the bridged client is left", async () =>
-                (await ContendersAsync(site, "report")).SequenceEqual([holder])
+                (await ContendersAsync(cluster, "report")).SequenceEqual([holder])
             );
         });
 
@@ -72,11 +72,11 @@ public sealed class BridgedAcquirerTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Abandoned_wait_for_a_bridged_holder_leaves_no_contender_or_lease(bool hasLeft) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            string holder = await EnterAsync(site, "report");
-            using var leaving = new CancellationTokenSource(hasLeft ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan, site.Clock);
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            string holder = await EnterAsync(cluster, "report");
+            using var leaving = new CancellationTokenSource(hasLeft ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan, cluster.Clock);
             Task<AcquireResult> waiting = locks.AcquireAsync(
                 "report",
                 s_wait with
@@ -97,9 +97,9 @@ public sealed class BridgedAcquirerTests
             }
 
             await Eventually.TrueAsync("only the bridged client is left", async () =>
-                (await ContendersAsync(site, "report")).SequenceEqual([holder])
+                (await ContendersAsync(cluster, "report")).SequenceEqual([holder])
             );
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/report"));
         });
 
     [Theory]
@@ -109,16 +109,16 @@ public sealed class BridgedAcquirerTests
     [InlineData("force-release")]
     [InlineData("expiry")]
     public Task Every_way_of_ending_a_lease_removes_its_bridged_contender(string end) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // The lease is ended through an instance that has no bridge configured. That instance must still delete the contender, which is
             // the znode that represents the lease in the bridged clients' lock directory.
-            Coordination other = site.Start();
+            Coordination other = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(
-                site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
+                cluster.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
             );
-            string bridged = await EnterAsync(site, "report");
-            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
+            string bridged = await EnterAsync(cluster, "report");
+            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
 
             await (
                 end switch
@@ -131,59 +131,61 @@ public sealed class BridgedAcquirerTests
                 }
             );
 
-            await Eventually.TrueAsync("the lease has ended", async () => (await ContendersAsync(site, "report")).SequenceEqual([bridged]));
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
+            await Eventually.TrueAsync("the lease has ended", async () =>
+                (await ContendersAsync(cluster, "report")).SequenceEqual([bridged])
+            );
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/report"));
         });
 
     [Fact]
     public Task Bridged_clients_wait_until_the_lock_delay_has_elapsed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
+            LockRecipe locks = cluster.Start(Bridged).Locks;
             await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) }, default)
             );
-            string bridged = await EnterAsync(site, "report");
-            await site.Observer.IsClosedAsync("report");
+            string bridged = await EnterAsync(cluster, "report");
+            await cluster.Observer.IsClosedAsync("report");
 
             LeaseResourceState state = await locks.GetAsync("report", default);
             Assert.Equal((0, 1), (state.Holders.Count, state.QueueLength));
-            await site.PassAsync(TimeSpan.FromSeconds(55));
-            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
+            await cluster.PassAsync(TimeSpan.FromSeconds(55));
+            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
 
-            await site.PassAsync(TimeSpan.FromSeconds(10));
-            Assert.Equal([bridged], await ContendersAsync(site, "report"));
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
+            Assert.Equal([bridged], await ContendersAsync(cluster, "report"));
         });
 
     [Fact]
     public Task Contender_of_a_dead_instance_is_removed_within_two_session_timeouts() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            site.Start(Bridged);
-            LockRecipe dying = site.Start(Bridged, network).Locks;
-            string holder = await EnterAsync(site, "report");
+            VirtualNetwork network = cluster.NewNetwork();
+            cluster.Start(Bridged);
+            LockRecipe dying = cluster.Start(Bridged, network).Locks;
+            string holder = await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = dying.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromHours(1) }, default);
-            await site.PassAsync(TimeSpan.FromSeconds(30));
-            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
+            await cluster.PassAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
 
             network.Refuse(TimeSpan.FromHours(1));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromSeconds(25));
+            await cluster.PassAsync(TimeSpan.FromSeconds(25));
 
-            Assert.Equal([holder], await ContendersAsync(site, "report"));
+            Assert.Equal([holder], await ContendersAsync(cluster, "report"));
             await Assert.ThrowsAnyAsync<CoordinationException>(() => waiting);
         });
 
     [Fact]
     public Task Keyed_acquire_is_recorded_only_after_the_bridged_holder_has_released() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start(Bridged).Locks;
-            LockRecipe two = site.Start(Bridged).Locks;
-            string holder = await EnterAsync(site, "report");
+            LockRecipe one = cluster.Start(Bridged).Locks;
+            LockRecipe two = cluster.Start(Bridged).Locks;
+            string holder = await EnterAsync(cluster, "report");
             Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try with { Key = TestKeys.Request("k") }, default));
-            await site.Observer.DeleteAsync(holder);
+            await cluster.Observer.DeleteAsync(holder);
 
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_try with { Key = TestKeys.Request("k") }, default)
@@ -197,30 +199,30 @@ public sealed class BridgedAcquirerTests
 
     [Fact]
     public Task Shared_acquire_waits_only_for_bridged_writers() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            string reader = await EnterAsync(site, "report", "__rlock__");
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            string reader = await EnterAsync(cluster, "report", "__rlock__");
 
             LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)
             );
-            string writer = await EnterAsync(site, "report");
+            string writer = await EnterAsync(cluster, "report");
             Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
 
             LeaseResourceState state = await locks.GetAsync("report", default);
             Assert.Equal(["bridged", "me"], state.Holders.Select(holder => holder.Owner));
             Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
             await locks.ReleaseAsync("report", first.LeaseId);
-            Assert.Equal([reader, writer], await ContendersAsync(site, "report"));
+            Assert.Equal([reader, writer], await ContendersAsync(cluster, "report"));
         });
 
     [Fact]
     public Task Lock_outside_the_bridged_names_ignores_bridged_clients() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start(Bridged).Locks;
-            await EnterAsync(site, "other");
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            await EnterAsync(cluster, "other");
 
             await TestInstances.GrantedAsync(locks.AcquireAsync("other", s_try, default));
 
@@ -231,7 +233,7 @@ public sealed class BridgedAcquirerTests
     [InlineData(true)]
     [InlineData(false)]
     public Task Retry_after_an_unknown_outcome_returns_a_lease_that_is_not_released_later(bool isWritten) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             static AcquireOptions Keyed() =>
                 s_wait with
@@ -239,38 +241,38 @@ public sealed class BridgedAcquirerTests
                     Ttl = TimeSpan.FromHours(1),
                     Key = new KeyedRequest("test", "key", new byte[32]),
                 };
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination first = site.StartWithoutSweeps(Bridged, network);
-            LockRecipe second = site.Start(Bridged).Locks;
-            string holder = await EnterAsync(site, "report");
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination first = cluster.StartWithoutSweeps(Bridged, network);
+            LockRecipe second = cluster.Start(Bridged).Locks;
+            string holder = await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             network.Strike(isWritten ? nameof(network.DropNextReply) : nameof(network.CutBeforeForwarding), RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(4));
 
-            await site.Observer.DeleteAsync(holder);
+            await cluster.Observer.DeleteAsync(holder);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
             LeaseGrant grant = await TestInstances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
-            await site.PassAsync(TimeSpan.FromSeconds(20));
+            await cluster.PassAsync(TimeSpan.FromSeconds(20));
 
             Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));
         });
 
     [Fact]
     public Task Wait_for_a_bridged_holder_reports_an_unknown_outcome_if_its_lease_cannot_be_released() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(Bridged, network);
-            await EnterAsync(site, "report");
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(Bridged, network);
+            await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             network.Stall(TimeSpan.FromSeconds(5));
             instance.Drain();
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
         });
 
     private static CoordinationOptions Bridged(CoordinationOptions options) =>
@@ -278,18 +280,18 @@ public sealed class BridgedAcquirerTests
 
     /// <summary>Creates a contender znode as a bridged client would.</summary>
     /// <returns>The path of the contender.</returns>
-    private static async Task<string> EnterAsync(VirtualSite site, string name, string tag = "__lock__")
+    private static async Task<string> EnterAsync(VirtualCluster cluster, string name, string tag = "__lock__")
     {
         foreach (string path in (string[])["/app", Folder, $"{Folder}/{name}"])
         {
-            if (await site.Observer.ExistsAsync(path) is null)
+            if (await cluster.Observer.ExistsAsync(path) is null)
             {
-                await site.Observer.CreateAsync(path);
+                await cluster.Observer.CreateAsync(path);
             }
         }
 
         return (
-            await site.Observer.CreateAsync(
+            await cluster.Observer.CreateAsync(
                 $"{Folder}/{name}/0f8fad5bd9cb469fa16570867728950e{tag}",
                 Encoding.UTF8.GetBytes("bridged"),
                 CreateMode.EphemeralSequential
@@ -298,9 +300,9 @@ public sealed class BridgedAcquirerTests
     }
 
     /// <summary>The paths of a bridged lock's contenders, in queue order.</summary>
-    private static async Task<IReadOnlyList<string>> ContendersAsync(VirtualSite site, string name) =>
+    private static async Task<IReadOnlyList<string>> ContendersAsync(VirtualCluster cluster, string name) =>
         [
-            .. (await site.Observer.GetChildrenAsync($"{Folder}/{name}"))!
+            .. (await cluster.Observer.GetChildrenAsync($"{Folder}/{name}"))!
                 .Names.OrderBy(node => node[^10..])
                 .Select(node => $"{Folder}/{name}/{node}"),
         ];

@@ -113,10 +113,10 @@ public sealed class ConfigWatchesTests(ZooKeeperFixture zooKeeper) : IClassFixtu
 
     [Fact]
     public Task Stream_delivers_no_event_older_than_its_initial_snapshot() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ConfigurationRecipe one = site.Start().Configuration;
-            ConfigurationRecipe two = site.Start().Configuration;
+            ConfigurationRecipe one = cluster.Start().Configuration;
+            ConfigurationRecipe two = cluster.Start().Configuration;
             using Subscription<ConfigEvent> kept = await two.ListenAsync("", _ => true, null, default);
             bool isOver = false;
             Task putting = PutManyAsync();

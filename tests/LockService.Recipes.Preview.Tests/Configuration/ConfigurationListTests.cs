@@ -18,10 +18,10 @@ public sealed class ConfigurationListTests
     [InlineData(false)]
     [InlineData(true)]
     public Task List_returns_consistent_snapshots_while_keys_are_created_continuously(bool indexed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ConfigurationRecipe writer = site.StartDistant(1, latencyMs: 0.1)[0].Configuration;
-            ConfigurationRecipe reader = StartReader(site, indexed);
+            ConfigurationRecipe writer = cluster.StartDistant(1, latencyMs: 0.1)[0].Configuration;
+            ConfigurationRecipe reader = StartReader(cluster, indexed);
             await PutAsync(writer, "count");
             bool listing = true;
             Task writing = WriteAsync();
@@ -57,10 +57,10 @@ public sealed class ConfigurationListTests
     [InlineData(false)]
     [InlineData(true)]
     public Task List_does_not_mix_a_snapshot_with_a_later_version_of_a_new_key(bool indexed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ConfigurationRecipe writer = site.StartDistant(1, latencyMs: 0.1)[0].Configuration;
-            ConfigurationRecipe reader = StartReader(site, indexed);
+            ConfigurationRecipe writer = cluster.StartDistant(1, latencyMs: 0.1)[0].Configuration;
+            ConfigurationRecipe reader = StartReader(cluster, indexed);
             await PutAsync(writer, "count");
 
             // The writes start at a different point of the list request each time.
@@ -68,7 +68,7 @@ public sealed class ConfigurationListTests
             {
                 string key = $"new-{i:D4}";
                 Task<Page<ConfigValue>> listing = reader.ListAsync("", "", 1_000, withBodies: false, default);
-                await Task.Delay(TimeSpan.FromMilliseconds(i / 2), site.Clock);
+                await Task.Delay(TimeSpan.FromMilliseconds(i / 2), cluster.Clock);
                 await PutAsync(writer, key);
                 for (int write = 0; write < 10; write++)
                 {
@@ -85,10 +85,10 @@ public sealed class ConfigurationListTests
 
     [Fact]
     public Task Page_of_long_names_ends_before_its_snapshot_would_need_a_second_request() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             string[] keys = [.. Enumerable.Range(0, 250).Select(i => $"{i:D4}{new string('%', 196)}")];
             foreach (string key in keys)
             {
@@ -111,11 +111,11 @@ public sealed class ConfigurationListTests
             }
         });
 
-    private static ConfigurationRecipe StartReader(VirtualSite site, bool indexed)
+    private static ConfigurationRecipe StartReader(VirtualCluster cluster, bool indexed)
     {
-        var network = site.NewNetwork();
+        var network = cluster.NewNetwork();
         network.Latency = TimeSpan.FromMilliseconds(1);
-        return site.Start(options => indexed ? options with { MaxSmallDirectory = 0 } : options, network).Configuration;
+        return cluster.Start(options => indexed ? options with { MaxSmallDirectory = 0 } : options, network).Configuration;
     }
 
     private static Task<ConfigState?> PutAsync(ConfigurationRecipe config, string key) =>

@@ -52,14 +52,14 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Member_whose_name_znode_is_lost_keeps_its_partitions_until_its_lease_ends() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             MemberLease a = (await groups.JoinAsync("g", new JoinOptions { Member = "a" }, default))!;
             MemberLease b = (await groups.JoinAsync("g", new JoinOptions { Member = "b" }, default))!;
             Assert.Equal(4, await HeldByAsync(a));
 
-            await site.Observer.DeleteAsync($"/lockservice/groups/g/{MemberRecord.NodeOf("a")}");
+            await cluster.Observer.DeleteAsync($"/lockservice/groups/g/{MemberRecord.NodeOf("a")}");
 
             Assert.Equal(0, await HeldByAsync(b));
             Assert.True(await groups.LeaveAsync("g", a.LeaseId));
@@ -123,10 +123,10 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Partitions_of_an_expired_member_are_assigned_to_a_waiting_member() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe one = site.Start().Groups;
-            GroupRecipe two = site.Start().Groups;
+            GroupRecipe one = cluster.Start().Groups;
+            GroupRecipe two = cluster.Start().Groups;
             MemberLease a = await TestGroups.JoinedAsync(one, "a", ttl: TimeSpan.FromSeconds(10));
             MemberLease b = await TestGroups.JoinedAsync(two, "b");
             await AssignedAsync(one, a, 4);
@@ -220,10 +220,10 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Tokens_keep_increasing_after_the_empty_group_was_deleted() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe one = site.Start().Groups;
-            GroupRecipe two = site.Start().Groups;
+            GroupRecipe one = cluster.Start().Groups;
+            GroupRecipe two = cluster.Start().Groups;
             long highest = 0;
             long generation = 0;
             for (int i = 0; i < 2; i++)
@@ -235,7 +235,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
                 (highest, generation) = (all.Held.Max(owned => owned.FencingToken), all.Generation);
                 await two.LeaveAsync("g", lease.LeaseId);
                 await Eventually.TrueAsync("the group is deleted", async () =>
-                    await site.Observer.ExistsAsync("/lockservice/groups/g") is null
+                    await cluster.Observer.ExistsAsync("/lockservice/groups/g") is null
                 );
             }
         });
@@ -244,9 +244,9 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData(0.2)]
     [InlineData(20)]
     public Task Five_hundred_members_balance_1024_partitions_within_30s_at_low_and_high_latency(double latencyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe[] all = [.. site.StartDistant(3, latencyMs).Select(instance => instance.Groups)];
+            GroupRecipe[] all = [.. cluster.StartDistant(3, latencyMs).Select(instance => instance.Groups)];
             MemberLease[] leases = await Task.WhenAll(
                 Enumerable.Range(0, 500).Select(i => TestGroups.JoinedAsync(all[i % 3], $"member-{i}", ttl: TimeSpan.FromMinutes(10)))
             );
@@ -255,7 +255,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
             await Task.WhenAll(leases.Select(PollUntilBalancedAsync));
 
             Assert.Equal(Enumerable.Range(0, 1_024), held.SelectMany(Partitions).Order());
-            Assert.InRange(site.Now, TimeSpan.Zero, TimeSpan.FromSeconds(30));
+            Assert.InRange(cluster.Now, TimeSpan.Zero, TimeSpan.FromSeconds(30));
 
             async Task PollUntilBalancedAsync(MemberLease lease, int i)
             {
@@ -283,16 +283,16 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData(5, 5)]
     [InlineData(5, 11)]
     public Task Assignment_request_is_not_starved_by_continuous_writes_on_another_instance(double busyLatencyMs, double otherLatencyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe busy = site.StartDistant(1, busyLatencyMs)[0].Groups;
-            GroupRecipe other = site.StartDistant(1, otherLatencyMs)[0].Groups;
-            await site.PassAsync(s_startup);
+            GroupRecipe busy = cluster.StartDistant(1, busyLatencyMs)[0].Groups;
+            GroupRecipe other = cluster.StartDistant(1, otherLatencyMs)[0].Groups;
+            await cluster.PassAsync(s_startup);
             MemberLease a = await TestGroups.JoinedAsync(busy, "a");
             MemberLease b = await TestGroups.JoinedAsync(other, "b");
             bool isFinished = false;
             Task writing = WriteContinuouslyAsync();
-            await site.PassAsync(TimeSpan.FromSeconds(0.2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.2));
 
             try
             {

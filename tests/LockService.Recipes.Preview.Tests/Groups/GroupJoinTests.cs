@@ -12,28 +12,28 @@ public sealed class GroupJoinTests
 {
     [Fact]
     public Task Join_revokes_the_new_lease_of_a_member_that_rejoined_between_the_two_reads_of_the_join() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (GroupRecipe near, GroupRecipe far) = (site.Start().Groups, site.StartDistant(1, FarLatencyMs)[0].Groups);
-            await site.PassAsync(s_startup);
+            (GroupRecipe near, GroupRecipe far) = (cluster.Start().Groups, cluster.StartDistant(1, FarLatencyMs)[0].Groups);
+            await cluster.PassAsync(s_startup);
             MemberLease first = await TestGroups.JoinedAsync(near, "a");
 
             Task<MemberLease> joining = TestGroups.JoinedAsync(far, "a");
-            await site.PassAsync(s_betweenReads);
+            await cluster.PassAsync(s_betweenReads);
             await near.LeaveAsync("g", first.LeaseId);
             MemberLease second = await TestGroups.JoinedAsync(near, "a");
             MemberLease third = await joining;
 
             Assert.Null(await near.RenewAsync("g", second.LeaseId, null, null, null, default));
             Assert.True(await near.LeaveAsync("g", third.LeaseId));
-            Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
+            Assert.Empty((await cluster.Observer.GetChildrenAsync(GroupPath))!.Names);
         });
 
     [Fact]
     public Task Burst_of_joins_fills_a_group_exactly_to_its_limit() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             await TestGroups.JoinedAsync(groups, "first");
 
             Exception?[] errors = await Task.WhenAll(
@@ -49,12 +49,12 @@ public sealed class GroupJoinTests
 
     [Fact]
     public Task Join_succeeds_after_the_old_lease_znode_was_deleted_directly_in_ZooKeeper() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             await TestGroups.JoinedAsync(groups, "a");
-            string lease = (await site.Observer.GetChildrenAsync(GroupPath))!.Names.Single(name => MemberRecord.MemberOf(name) is null);
-            await site.Observer.DeleteAsync($"{GroupPath}/{lease}", -1);
+            string lease = (await cluster.Observer.GetChildrenAsync(GroupPath))!.Names.Single(name => MemberRecord.MemberOf(name) is null);
+            await cluster.Observer.DeleteAsync($"{GroupPath}/{lease}", -1);
 
             await TestGroups.JoinedAsync(groups, "a");
 
@@ -63,21 +63,21 @@ public sealed class GroupJoinTests
 
     [Fact]
     public Task Join_cancelled_during_its_write_leaves_a_lease_that_expires_normally() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe far = site.StartDistant(1, FarLatencyMs)[0].Groups;
-            await site.PassAsync(s_startup);
+            GroupRecipe far = cluster.StartDistant(1, FarLatencyMs)[0].Groups;
+            await cluster.PassAsync(s_startup);
             await TestGroups.JoinedAsync(far, "other");
-            using var cancellation = new CancellationTokenSource(s_betweenReads, site.Clock);
+            using var cancellation = new CancellationTokenSource(s_betweenReads, cluster.Clock);
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
                 far.JoinAsync("g", new JoinOptions { Member = "a", Ttl = TimeSpan.FromSeconds(1) }, cancellation.Token)
             );
 
             string memberPath = $"{GroupPath}/{MemberRecord.NodeOf("a")}";
-            await site.PassAsync(TimeSpan.FromSeconds(0.5));
-            Assert.NotNull(await site.Observer.ExistsAsync(memberPath));
-            await site.PassAsync(TimeSpan.FromSeconds(2));
-            Assert.Null(await site.Observer.ExistsAsync(memberPath));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.5));
+            Assert.NotNull(await cluster.Observer.ExistsAsync(memberPath));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
+            Assert.Null(await cluster.Observer.ExistsAsync(memberPath));
         });
 }

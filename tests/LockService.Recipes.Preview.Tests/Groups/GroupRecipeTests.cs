@@ -101,9 +101,9 @@ public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Member_that_does_not_renew_expires_and_leaves_no_znodes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             using Subscription<GroupEvent> events = await groups.ListenAsync("g", null, default);
             Assert.Empty(Assert.Single(await events.ReadAsync(s_long, default)).State!.Members);
 
@@ -111,28 +111,28 @@ public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             Assert.Equal([(GroupEventType.Joined, "a", "null"), (GroupEventType.Expired, "a", "null")], await ReadAsync(events, 2));
             await Eventually.TrueAsync("the group is deleted", async () =>
-                await site.Observer.ExistsAsync("/lockservice/groups/g") is null
+                await cluster.Observer.ExistsAsync("/lockservice/groups/g") is null
             );
         });
 
     [Fact]
     public Task Group_is_deleted_after_a_transaction_has_released_its_last_member() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             MemberLease lease = await JoinedAsync(instance.Groups, "a");
 
             await instance.Transactions.RunAsync([], [new TransactionOperation.Release(lease.LeaseId)], [], key: null, default);
 
-            await site.PassAsync(TimeSpan.FromSeconds(11));
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/groups/g"));
+            await cluster.PassAsync(TimeSpan.FromSeconds(11));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/groups/g"));
         });
 
     [Fact]
     public Task Generation_keeps_increasing_and_long_polls_work_after_the_empty_group_was_deleted() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             Task<GroupState> first = groups.GetAsync("g", new GroupCondition(After: 0, Wait: s_long), default);
             MemberLease a = await JoinedAsync(groups, "a");
             Assert.Single((await Eventually.CompletesAsync("the first member is reported", first)).Members);
@@ -140,18 +140,18 @@ public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await groups.LeaveAsync("g", a.LeaseId);
             GroupState empty = await Eventually.CompletesAsync("the end is reported", leaving);
             await Eventually.TrueAsync("the group is deleted", async () =>
-                await site.Observer.ExistsAsync("/lockservice/groups/g") is null
+                await cluster.Observer.ExistsAsync("/lockservice/groups/g") is null
             );
             await groups.JoinAsync("other", new JoinOptions { Member = "x" }, default);
 
             GroupState deleted = await StateAsync(groups);
-            TimeSpan started = site.Now;
+            TimeSpan started = cluster.Now;
             GroupState unchanged = await groups.GetAsync(
                 "g",
                 new GroupCondition(After: empty.Generation, Wait: TimeSpan.FromMilliseconds(300)),
                 default
             );
-            site.AssertTook(started, TimeSpan.FromMilliseconds(300));
+            cluster.AssertTook(started, TimeSpan.FromMilliseconds(300));
             GroupState late = await groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
             Task<GroupState> next = groups.GetAsync("g", new GroupCondition(After: deleted.Generation, Wait: s_long), default);
             MemberLease b = await JoinedAsync(groups, "b");

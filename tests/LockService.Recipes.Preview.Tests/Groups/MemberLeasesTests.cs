@@ -12,27 +12,27 @@ public sealed class MemberLeasesTests
 {
     [Fact]
     public Task Leave_succeeds_after_the_member_znode_was_deleted_directly_in_ZooKeeper() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             MemberLease lease = await TestGroups.JoinedAsync(groups, "a");
-            await site.Observer.DeleteAsync($"{GroupPath}/{MemberRecord.NodeOf("a")}", -1);
+            await cluster.Observer.DeleteAsync($"{GroupPath}/{MemberRecord.NodeOf("a")}", -1);
 
             Assert.True(await groups.LeaveAsync("g", lease.LeaseId));
 
-            Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
+            Assert.Empty((await cluster.Observer.GetChildrenAsync(GroupPath))!.Names);
         });
 
     [Fact]
     public Task Removing_a_member_that_rejoins_concurrently_does_not_report_it_as_missing() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (GroupRecipe near, GroupRecipe far) = (site.Start().Groups, site.StartDistant(1, FarLatencyMs)[0].Groups);
-            await site.PassAsync(s_startup);
+            (GroupRecipe near, GroupRecipe far) = (cluster.Start().Groups, cluster.StartDistant(1, FarLatencyMs)[0].Groups);
+            await cluster.PassAsync(s_startup);
             await TestGroups.JoinedAsync(near, "a");
 
             Task<bool> removing = far.RemoveAsync("g", "a", null);
-            await site.PassAsync(s_betweenReads);
+            await cluster.PassAsync(s_betweenReads);
             await TestGroups.JoinedAsync(near, "a");
 
             Assert.True(await removing);

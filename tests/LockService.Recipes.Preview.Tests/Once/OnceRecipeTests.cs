@@ -40,8 +40,8 @@ public sealed class OnceRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
         Assert.True(await all[1].PublishAsync("prices", loader.LeaseId, "{\"apple\":4}"u8.ToArray(), s_hour, null, default));
 
-        OnceResult[] answers = await Eventually.CompletesAsync("all calls complete", Task.WhenAll(waiting));
-        Assert.All(answers, answer => Assert.Equal("{\"apple\":4}", Value(answer)));
+        OnceResult[] responses = await Eventually.CompletesAsync("all calls complete", Task.WhenAll(waiting));
+        Assert.All(responses, response => Assert.Equal("{\"apple\":4}", Value(response)));
         Assert.Equal("{\"apple\":4}", Value(await all[0].GetAsync("prices", s_patient, default)));
         Assert.False(await all[0].PublishAsync("prices", loader.LeaseId, "1"u8.ToArray(), s_hour, null, default));
         await Eventually.TrueAsync("no waiter is left", async () => (await _instances.Observer.QueueAsync("prices", "once")).IsVacant);
@@ -101,10 +101,10 @@ public sealed class OnceRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [InlineData(true, false)]
     [InlineData(true, true)]
     public Task Waiter_that_receives_the_published_value_does_not_keep_the_loader_lease(bool hasKey, bool isElsewhere) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            OnceRecipe loading = site.Start().Once;
-            OnceRecipe waiting = isElsewhere ? site.Start().Once : loading;
+            OnceRecipe loading = cluster.Start().Once;
+            OnceRecipe waiting = isElsewhere ? cluster.Start().Once : loading;
             LeaseGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
             Task<OnceResult> next = waiting.GetAsync(
                 "k",
@@ -114,28 +114,28 @@ public sealed class OnceRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 },
                 default
             );
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             await loading.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromSeconds(2), null, default);
             Assert.Equal("1", Value(await next));
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             Loader(await loading.GetAsync("k", s_patient with { Wait = TimeSpan.Zero }, default));
         });
 
     [Fact]
     public Task Interrupted_removal_that_revoked_the_loader_is_never_reported_as_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (OnceRecipe here, OnceRecipe elsewhere) = (site.Start(network: network).Once, site.Start().Once);
-            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            VirtualNetwork network = cluster.NewNetwork();
+            (OnceRecipe here, OnceRecipe elsewhere) = (cluster.Start(network: network).Once, cluster.Start().Once);
+            await Outages.AtEveryMomentAsync(cluster, network, async (name, interrupt) =>
             {
                 Loader(await elsewhere.GetAsync(name, s_patient, default));
 
                 Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "test" }, default));
 
-                Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+                Assert.False(failure is StoreUnavailableException && (await cluster.Observer.QueueAsync(name, "once")).IsVacant, name);
             });
         });
 
@@ -143,17 +143,17 @@ public sealed class OnceRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [InlineData(false)]
     [InlineData(true)]
     public Task Request_reported_as_not_applied_does_not_hold_the_loader_lease(bool hasKey) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            OnceRecipe once = site.Start(network: network).Once;
-            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            VirtualNetwork network = cluster.NewNetwork();
+            OnceRecipe once = cluster.Start(network: network).Once;
+            await Outages.AtEveryMomentAsync(cluster, network, async (name, interrupt) =>
             {
                 AcquireOptions Options() => s_patient with { Key = hasKey ? new KeyedRequest("test", name, new byte[32]) : null };
 
                 Exception? failure = await interrupt(() => once.GetAsync(name, Options(), default));
 
-                Assert.False(failure is StoreUnavailableException && !(await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+                Assert.False(failure is StoreUnavailableException && !(await cluster.Observer.QueueAsync(name, "once")).IsVacant, name);
                 if (hasKey)
                 {
                     Loader(await once.GetAsync(name, Options(), default));

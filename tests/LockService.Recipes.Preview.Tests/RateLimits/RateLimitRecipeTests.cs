@@ -97,9 +97,9 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Waiters_are_served_in_arrival_order_across_instances() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            RateLimitRecipe[] all = [site.Start().RateLimits, site.Start().RateLimits];
+            RateLimitRecipe[] all = [cluster.Start().RateLimits, cluster.Start().RateLimits];
             var options = new TakeOptions
             {
                 Limit = 1,
@@ -160,10 +160,10 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData(1)]
     [InlineData(2)]
     public Task Waiters_that_are_cancelled_while_the_first_write_is_in_flight_leave_no_reservation(int waiters) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            IEnumerable<LoggedTransaction> transactions = site.RecordTransactions();
-            RateLimitRecipe limits = site.StartDistant(1, 10)[0].RateLimits;
+            IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
+            RateLimitRecipe limits = cluster.StartDistant(1, 10)[0].RateLimits;
             TakeOptions patient = new()
             {
                 Limit = 1,
@@ -178,13 +178,13 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             Task[] waiting = [.. Enumerable.Range(0, waiters).Select(_ => limits.TakeAsync("a", patient, null, leaving.Token))];
             while (transactions.Count() == before)
             {
-                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(1));
             }
 
             await leaving.CancelAsync();
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             Assert.InRange((await limits.GetAsync("a", default))!.Reset, TimeSpan.Zero, patient.Window);
         });
 
@@ -283,10 +283,10 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData(250)]
     [InlineData(500)]
     public Task Instance_that_returns_from_a_partition_grants_no_more_than_limit_plus_burst(int offsetMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination[] instances = [site.Start(), site.Start(), site.Start(network: network)];
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination[] instances = [cluster.Start(), cluster.Start(), cluster.Start(network: network)];
             await Task.WhenAll(instances.Select(instance => instance.RateLimits.GetAsync("a", default)));
             var options = new TakeOptions
             {
@@ -296,18 +296,18 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             };
             network.Refuse(TimeSpan.FromMilliseconds(13_000 + offsetMs));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromSeconds(12));
+            await cluster.PassAsync(TimeSpan.FromSeconds(12));
 
             var grants = new List<RateLimitGrant>();
-            while (site.Now < TimeSpan.FromSeconds(20))
+            while (cluster.Now < TimeSpan.FromSeconds(20))
             {
-                TimeSpan asked = site.Now;
+                TimeSpan asked = cluster.Now;
                 if (instances[2].Status.Connected && (await instances[2].RateLimits.TakeAsync("a", options, null, default)).IsAllowed)
                 {
-                    grants.Add(new RateLimitGrant(asked, site.Now, 1));
+                    grants.Add(new RateLimitGrant(asked, cluster.Now, 1));
                 }
 
-                await site.PassAsync(TimeSpan.FromMilliseconds(10));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
             }
 
             Assert.InRange(grants.Count, 12, 30);
@@ -318,17 +318,17 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Sweep_keeps_an_hourly_count_after_a_take_with_a_shorter_window() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
             await instance.RateLimits.TakeAsync("a", hourly with { Cost = 3 }, null, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1.2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1.2));
             Assert.True(
                 (await instance.RateLimits.TakeAsync("a", new() { Limit = 10, Window = TimeSpan.FromSeconds(1) }, null, default)).IsAllowed
             );
 
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
             await instance.Get<Sweeps>().RunAsync(default);
 
             Assert.False((await instance.RateLimits.TakeAsync("a", hourly, null, default)).IsAllowed);

@@ -25,10 +25,10 @@ public sealed class TokenWaitsTests
     [InlineData(1)]
     [InlineData(2)]
     public Task Reset_serves_waiters_earlier_in_order_and_within_limit_plus_burst(int cost) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            RateLimitRecipe one = site.Start().RateLimits;
-            RateLimitRecipe two = site.Start().RateLimits;
+            RateLimitRecipe one = cluster.Start().RateLimits;
+            RateLimitRecipe two = cluster.Start().RateLimits;
             TakeOptions options = s_two with { Cost = cost };
             await one.TakeAsync("a", s_two with { Cost = 2 }, null, default);
             var granted = new List<(TimeSpan At, string Who)>();
@@ -36,10 +36,10 @@ public sealed class TokenWaitsTests
             for (int i = 0; i < 4; i++)
             {
                 waiting.Add(TakeAsync(i % 2 == 0 ? one : two, $"old {i}"));
-                await site.PassAsync(TimeSpan.FromMilliseconds(50));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(50));
             }
 
-            TimeSpan removed = site.Now;
+            TimeSpan removed = cluster.Now;
             Assert.True(await two.RemoveAsync("a", null, default));
             waiting.Add(TakeAsync(one, "new"));
             await Task.WhenAll(waiting);
@@ -49,58 +49,58 @@ public sealed class TokenWaitsTests
             Assert.All(granted, from =>
                 Assert.InRange(granted.Count(grant => grant.At >= from.At && grant.At < from.At + s_window) * cost, 1, 4)
             );
-            site.AssertTook(removed, s_window * ((5 * cost) - 2) / 2);
+            cluster.AssertTook(removed, s_window * ((5 * cost) - 2) / 2);
 
             async Task TakeAsync(RateLimitRecipe limits, string who)
             {
                 Assert.True((await limits.TakeAsync("a", options, null, default)).IsAllowed);
-                granted.Add((site.Now, who));
+                granted.Add((cluster.Now, who));
             }
         });
 
     [Fact]
     public Task Waiter_is_served_on_time_while_ZooKeeper_is_unavailable() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            RateLimitRecipe limits = site.Start(network: network).RateLimits;
+            VirtualNetwork network = cluster.NewNetwork();
+            RateLimitRecipe limits = cluster.Start(network: network).RateLimits;
             await limits.GetAsync("a", default);
-            TimeSpan begin = site.Now;
+            TimeSpan begin = cluster.Now;
             await limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
             Task<TakeResult> waits = limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
 
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();
 
             Assert.True((await waits).IsAllowed);
-            site.AssertTook(begin, s_window);
+            cluster.AssertTook(begin, s_window);
         });
 
     [Fact]
     public Task Retry_with_the_same_key_notices_a_reset_that_happened_while_disconnected() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            RateLimitRecipe limits = site.Start().RateLimits;
+            RateLimitRecipe limits = cluster.Start().RateLimits;
             await limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
             using var leaving = new CancellationTokenSource();
             Task<TakeResult> first = limits.TakeAsync("a", s_two with { Cost = 2 }, TestKeys.Request("k"), leaving.Token);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             await leaving.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
             await limits.RemoveAsync("a", null, default);
-            TimeSpan asked = site.Now;
+            TimeSpan asked = cluster.Now;
 
             Assert.True((await limits.TakeAsync("a", s_two with { Cost = 2 }, TestKeys.Request("k"), default)).IsAllowed);
 
-            site.AssertTook(asked, TimeSpan.Zero);
+            cluster.AssertTook(asked, TimeSpan.Zero);
         });
 
     [Fact]
     public Task Reset_duration_returned_to_a_waiter_is_measured_from_the_end_of_its_wait() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            RateLimitRecipe limits = site.Start().RateLimits;
+            RateLimitRecipe limits = cluster.Start().RateLimits;
             TakeOptions options = new()
             {
                 Limit = 1,
@@ -120,9 +120,9 @@ public sealed class TokenWaitsTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Shutdown_reports_an_unknown_outcome_to_a_waiter_whose_reservation_stays(bool hasKey) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination going, Coordination staying) = (site.Start(), site.Start());
+            (Coordination going, Coordination staying) = (cluster.Start(), cluster.Start());
             var bucket = new TakeOptions
             {
                 Limit = 1,
@@ -132,11 +132,11 @@ public sealed class TokenWaitsTests
             };
             await going.RateLimits.TakeAsync("r", bucket, null, default);
             Task waiting = going.RateLimits.TakeAsync("r", bucket, hasKey ? TestKeys.Request("k") : null, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             // A token bucket can only cancel its last reservation.
             Task behind = staying.RateLimits.TakeAsync("r", bucket, null, default);
-            await site.PassAsync(TimeSpan.FromSeconds(3));
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
             going.Drain();
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);

@@ -16,9 +16,9 @@ public sealed class ExpiringCounterTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     public Task Expired_counter_is_absent_for_conditions_reads_and_increments(bool isCreatedBySet, bool isNewInstance) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
+            Coordination first = cluster.Start();
             TransactionOperation create = isCreatedBySet
                 ? new TransactionOperation.SetCounter("c", 7, s_ttl)
                 : new TransactionOperation.Increment("c", new IncrementOptions { By = 7, Ttl = s_ttl });
@@ -26,9 +26,9 @@ public sealed class ExpiringCounterTests
             var created = Assert.IsType<TransactionAnswer.Done>(await first.Transactions.RunAsync([], [create, read], [], null, default));
             Assert.Equal(s_ttl, created.Results[0].ExpiresIn);
             Assert.NotNull(created.Results[1].ExpiresIn);
-            await site.PassAsync(s_ttl * 1.1);
+            await cluster.PassAsync(s_ttl * 1.1);
 
-            TransactionAnswer answer = await (isNewInstance ? site.Start() : first).Transactions.RunAsync(
+            TransactionAnswer response = await (isNewInstance ? cluster.Start() : first).Transactions.RunAsync(
                 [new TransactionCondition.Counter("c", long.MinValue, long.MaxValue)],
                 [],
                 [read, new TransactionOperation.Increment("c", new IncrementOptions())],
@@ -36,7 +36,7 @@ public sealed class ExpiringCounterTests
                 default
             );
 
-            var done = Assert.IsType<TransactionAnswer.Done>(answer);
+            var done = Assert.IsType<TransactionAnswer.Done>(response);
             Assert.False(done.Succeeded);
             Assert.Equal([null, 1], done.Results.Select(result => result.Value));
         });

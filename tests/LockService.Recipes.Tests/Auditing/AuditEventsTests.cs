@@ -12,11 +12,13 @@ public sealed class AuditEventsTests
 
     [Fact]
     public Task Instance_that_never_saw_a_lease_reports_its_end_with_the_time_of_its_grant() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LeaseGrant held = Assert.IsType<AcquireResult.Granted>(await site.Start().Locks.AcquireAsync("job", s_holder, default)).Grant;
-            await site.PassAsync(TimeSpan.FromMinutes(20));
-            Coordination other = site.Start();
+            LeaseGrant held = Assert
+                .IsType<AcquireResult.Granted>(await cluster.Start().Locks.AcquireAsync("job", s_holder, default))
+                .Grant;
+            await cluster.PassAsync(TimeSpan.FromMinutes(20));
+            Coordination other = cluster.Start();
             List<EndedLease> ended = [];
             other.Get<AuditEvents>().LeaseEnded += ended.Add;
 
@@ -24,6 +26,6 @@ public sealed class AuditEventsTests
 
             EndedLease lease = Assert.Single(ended);
             Assert.Equal(new EndedLease("locks", "job", "stuck", held.FencingToken, LeaseEnding.Released, lease.GrantedAt), lease);
-            Assert.InRange((site.Clock.GetUtcNow() - lease.GrantedAt).TotalMinutes, 20, 20.1);
+            Assert.InRange((cluster.Clock.GetUtcNow() - lease.GrantedAt).TotalMinutes, 20, 20.1);
         });
 }

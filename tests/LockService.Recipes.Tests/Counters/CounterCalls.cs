@@ -7,11 +7,9 @@ namespace LockService.Recipes.Tests.Counters;
 /// <summary>Sets and removes the counter <c>c</c>.</summary>
 internal static class CounterCalls
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     internal static Task<CounterState?> SetAsync(TestInstance instance, long value, StateCondition? condition = null) =>
-        instance.Counters.SetAsync("c", value, condition ?? StateCondition.None, s_never);
+        instance.Counters.SetAsync("c", value, condition ?? StateCondition.None, CancellationToken.None);
 
     internal static Task<RemoveResult> RemoveAsync(TestInstance instance, StateCondition? condition = null) =>
-        instance.Counters.RemoveAsync("c", condition ?? StateCondition.None, s_never);
+        instance.Counters.RemoveAsync("c", condition ?? StateCondition.None, CancellationToken.None);
 }

@@ -14,16 +14,14 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
 {
     private const string Path = "/lockservice/counters/c";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Fact]
     public async Task Increment_with_a_lost_reply_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
 
-        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
 
         Assert.Equal(2, result.Value);
         Assert.Equal("2", await instance.TextAsync(Path));
@@ -34,10 +32,10 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     public async Task First_increment_with_a_lost_reply_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions(), CancellationToken.None);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
 
-        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
 
         Assert.Equal(new IncrementResult(1, 0, InRange: true), result);
         Assert.Equal("1", await instance.TextAsync(Path));
@@ -48,32 +46,32 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     public async Task Increment_with_a_lost_request_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
         Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
 
-        Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never)).Value);
+        Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)).Value);
         Assert.Equal("2", await instance.TextAsync(Path));
         Assert.True(cut.IsCompleted);
     }
 
     [Fact]
     public Task Increment_during_an_outage_fails_at_its_deadline_and_is_never_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             network.Refuse(TimeSpan.FromSeconds(5));
             network.Cut();
             await Eventually.TrueAsync("it is disconnected", () => !instance.Status.Connected);
-            TimeSpan called = site.Now;
+            TimeSpan called = cluster.Now;
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 instance.Counters.IncrementAsync("c", new IncrementOptions(), default)
             );
 
-            site.AssertTook(called, TimeSpan.FromSeconds(2.5));
-            await site.PassAsync(TimeSpan.FromSeconds(10));
+            cluster.AssertTook(called, TimeSpan.FromSeconds(2.5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
             Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), default)).Value);
         });
 
@@ -122,10 +120,10 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     public async Task Increment_is_applied_once_across_a_session_expiry()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         instance.Proxy.Refuse();
-        Task<IncrementResult> increment = instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        Task<IncrementResult> increment = instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
         await dropped;
         await instance.KillSessionAsync();
         instance.Proxy.Admit();
@@ -140,13 +138,13 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     public async Task Set_with_a_lost_request_or_reply_is_applied_once(RequestKind kind, bool beforeForwarding)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        CounterState first = (await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never))!;
+        CounterState first = (await instance.Counters.SetAsync("c", 1, StateCondition.None, CancellationToken.None))!;
         Task struck = beforeForwarding ? instance.Proxy.CutBeforeForwarding(kind) : instance.Proxy.DropNextReply(kind);
 
         // If the set were executed twice, its precondition would fail the second time.
-        CounterState? set = await instance.Counters.SetAsync("c", 2, new StateCondition(true, [first.Version]), s_never);
+        CounterState? set = await instance.Counters.SetAsync("c", 2, new StateCondition(true, [first.Version]), CancellationToken.None);
 
-        Assert.Equal(await instance.Counters.GetAsync("c", s_never), set);
+        Assert.Equal(await instance.Counters.GetAsync("c", CancellationToken.None), set);
         Assert.Equal(1, (await instance.Direct.ExistsAsync(Path))?.Version);
         Assert.True(struck.IsCompleted);
     }
@@ -155,10 +153,10 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     public async Task Removal_with_a_lost_reply_reports_success()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never);
+        await instance.Counters.SetAsync("c", 1, StateCondition.None, CancellationToken.None);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
 
-        Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, s_never));
+        Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, CancellationToken.None));
 
         Assert.Equal(1, (await instance.Direct.ExistsAsync(Path))?.Version);
         Assert.True(dropped.IsCompleted);
@@ -171,16 +169,16 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using TestInstance other = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        CounterState first = (await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never))!;
+        CounterState first = (await instance.Counters.SetAsync("c", 1, StateCondition.None, CancellationToken.None))!;
         var condition = new StateCondition(true, [first.Version]);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         instance.Proxy.Refuse();
         Task change = removal
-            ? instance.Counters.RemoveAsync("c", condition, s_never)
-            : instance.Counters.SetAsync("c", 2, condition, s_never);
+            ? instance.Counters.RemoveAsync("c", condition, CancellationToken.None)
+            : instance.Counters.SetAsync("c", 2, condition, CancellationToken.None);
         await dropped;
         // Another instance changes the counter while the first one does not know the outcome yet.
-        IncrementResult next = await other.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
+        IncrementResult next = await other.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, CancellationToken.None);
         await instance.KillSessionAsync();
         instance.Proxy.Admit();
         await Eventually.CompletesAsync("the change completes", change);
@@ -198,7 +196,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
         var results = new List<IncrementResult>();
         while (!enough.IsCancellationRequested)
         {
-            results.Add(await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
+            results.Add(await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None));
             answered();
         }
 

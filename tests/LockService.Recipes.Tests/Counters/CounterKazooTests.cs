@@ -14,24 +14,22 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
 {
     private const string Counter = "zk.Counter('/lockservice/counters/c')";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Fact]
     public async Task Service_and_kazoo_read_and_change_each_others_values()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using Kazoo kazoo = Start(instance);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = -5 }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = -5 }, CancellationToken.None);
 
         Assert.Equal(-5, (await kazoo.EvaluateAsync($"{Counter}.value")).GetInt64());
         Assert.Equal(37, (await kazoo.EvaluateAsync($"({Counter} + 42).post_value")).GetInt64());
-        Assert.Equal(37, (await instance.Counters.GetAsync("c", s_never))?.Value);
-        Assert.Equal(38, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never)).Value);
+        Assert.Equal(37, (await instance.Counters.GetAsync("c", CancellationToken.None))?.Value);
+        Assert.Equal(38, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)).Value);
 
-        await instance.Counters.RemoveAsync("c", StateCondition.None, s_never);
+        await instance.Counters.RemoveAsync("c", StateCondition.None, CancellationToken.None);
         Assert.Equal(0, (await kazoo.EvaluateAsync($"{Counter}.value")).GetInt64());
         Assert.Equal(1, (await kazoo.EvaluateAsync($"({Counter} + 1).post_value")).GetInt64());
-        Assert.Equal(1, (await instance.Counters.GetAsync("c", s_never))?.Value);
+        Assert.Equal(1, (await instance.Counters.GetAsync("c", CancellationToken.None))?.Value);
     }
 
     [Fact]
@@ -39,7 +37,7 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using Kazoo kazoo = Start(instance);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 0 }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 0 }, CancellationToken.None);
         using var enough = new CancellationTokenSource();
 
         // kazoo gives up after repeated conflicts, so retry as an application would.
@@ -71,11 +69,12 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
         var results = new List<IncrementResult>();
         while (!enough.IsCancellationRequested)
         {
-            IncrementResult ours = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+            IncrementResult ours = await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
             results.Add(ours);
             // The service caches the znode's version and can write again at once, while kazoo must read first. On a slow machine, kazoo
             // could lose every race. So wait until kazoo has changed the counter before incrementing it again.
-            while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", s_never))?.Value == ours.Value) { }
+            while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", CancellationToken.None))?.Value == ours.Value)
+            { }
         }
 
         return results;

@@ -14,7 +14,6 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
 {
     private const string Path = "/lockservice/counters/c";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly StateCondition s_mustExist = new(Exists: true);
     private static readonly StateCondition s_mustNotExist = new(Exists: false);
 
@@ -22,13 +21,17 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task First_increment_creates_the_counter_in_kazoo_format()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        Assert.Null(await instance.Counters.GetAsync("c", s_never));
+        Assert.Null(await instance.Counters.GetAsync("c", CancellationToken.None));
 
-        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 5, Initial = 37 }, s_never);
+        IncrementResult result = await instance.Counters.IncrementAsync(
+            "c",
+            new IncrementOptions { By = 5, Initial = 37 },
+            CancellationToken.None
+        );
 
         Assert.Equal(new IncrementResult(42, 37, InRange: true), result);
         Assert.Equal("42", await instance.TextAsync(Path));
-        CounterState? state = await instance.Counters.GetAsync("c", s_never);
+        CounterState? state = await instance.Counters.GetAsync("c", CancellationToken.None);
         Assert.Equal(("c", 42), (state?.Name, state?.Value));
         Assert.Equal((await instance.Direct.ExistsAsync(Path))?.ModifiedZxid, state?.Version);
     }
@@ -37,11 +40,14 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Empty_counter_znode_from_kazoo_starts_at_the_initial_value()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions(), CancellationToken.None);
         await instance.Direct.CreateAsync(Path);
 
-        Assert.Null(await instance.Counters.GetAsync("c", s_never));
-        Assert.Equal(11, (await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 10 }, s_never)).Value);
+        Assert.Null(await instance.Counters.GetAsync("c", CancellationToken.None));
+        Assert.Equal(
+            11,
+            (await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 10 }, CancellationToken.None)).Value
+        );
     }
 
     [Theory]
@@ -52,11 +58,13 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Znode_with_invalid_data_is_rejected_and_left_unchanged(string data)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions(), CancellationToken.None);
         await instance.Direct.CreateAsync(Path, System.Text.Encoding.UTF8.GetBytes(data));
 
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", s_never));
+        await Assert.ThrowsAsync<WrongKindException>(() =>
+            instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
+        );
+        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
         Assert.Equal(data, await instance.TextAsync(Path));
     }
 
@@ -66,7 +74,7 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Increment_beyond_its_bounds_changes_nothing_and_returns_the_current_value(long start, long by, long bound)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, CancellationToken.None);
 
         IncrementResult result = await instance.Counters.IncrementAsync(
             "c",
@@ -76,7 +84,7 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
                 Min = Math.Min(bound, 0),
                 Max = Math.Max(bound, 0),
             },
-            s_never
+            CancellationToken.None
         );
 
         Assert.Equal(new IncrementResult(start, start, InRange: false), result);
@@ -90,9 +98,9 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Increment_that_overflows_64_bits_changes_nothing(long start, long by)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, CancellationToken.None);
 
-        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions { By = by }, s_never);
+        IncrementResult result = await instance.Counters.IncrementAsync("c", new IncrementOptions { By = by }, CancellationToken.None);
 
         Assert.Equal(new IncrementResult(start, start, InRange: false), result);
         Assert.Equal($"{start}", await instance.TextAsync(Path));
@@ -103,20 +111,20 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
-        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 0 }, s_never)).InRange);
+        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 0 }, CancellationToken.None)).InRange);
 
-        Assert.Null(await instance.Counters.GetAsync("c", s_never));
+        Assert.Null(await instance.Counters.GetAsync("c", CancellationToken.None));
     }
 
     [Fact]
     public async Task Concurrent_increments_are_batched_and_get_distinct_values_in_arrival_order()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
         int versionBefore = (await instance.Direct.ExistsAsync(Path))!.Value.Version;
 
         IncrementResult[] results = await Task.WhenAll(
-            Enumerable.Range(0, 1_000).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never))
+            Enumerable.Range(0, 1_000).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None))
         );
 
         Assert.Equal(Enumerable.Range(2, 1_000).Select(value => (long)value), results.Select(result => result.Value));
@@ -129,7 +137,9 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
         IncrementResult[] results = await Task.WhenAll(
-            Enumerable.Range(0, 50).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, s_never))
+            Enumerable
+                .Range(0, 50)
+                .Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, CancellationToken.None))
         );
 
         Assert.Equal(10, results.Count(result => result.InRange));
@@ -141,10 +151,10 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
-        await two.Counters.IncrementAsync("c", new IncrementOptions { By = -5 }, s_never);
+        await one.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, CancellationToken.None);
+        await two.Counters.IncrementAsync("c", new IncrementOptions { By = -5 }, CancellationToken.None);
 
-        IncrementResult result = await one.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, s_never);
+        IncrementResult result = await one.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, CancellationToken.None);
 
         Assert.Equal(new IncrementResult(6, 5, InRange: true), result);
     }
@@ -153,10 +163,10 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Counter_deleted_directly_in_ZooKeeper_restarts_from_zero()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, CancellationToken.None);
         await instance.Direct.DeleteAsync(Path);
 
-        Assert.Equal(1, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never)).Value);
+        Assert.Equal(1, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)).Value);
     }
 
     [Fact]
@@ -165,17 +175,17 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         TimeSpan wait = TimeSpan.FromMinutes(5);
-        Task<CounterState?> exists = one.Counters.WaitAsync("latch", long.MinValue, long.MaxValue, null, wait, s_never);
-        Task<CounterState?> open = one.Counters.WaitAsync("latch", long.MinValue, 0, null, wait, s_never);
+        Task<CounterState?> exists = one.Counters.WaitAsync("latch", long.MinValue, long.MaxValue, null, wait, CancellationToken.None);
+        Task<CounterState?> open = one.Counters.WaitAsync("latch", long.MinValue, 0, null, wait, CancellationToken.None);
 
-        await two.Counters.SetAsync("latch", 2, StateCondition.None, null, s_never);
+        await two.Counters.SetAsync("latch", 2, StateCondition.None, null, CancellationToken.None);
         Assert.NotNull(await Eventually.CompletesAsync("the counter is there", exists));
-        await two.Counters.IncrementAsync("latch", new IncrementOptions { By = -1 }, s_never);
+        await two.Counters.IncrementAsync("latch", new IncrementOptions { By = -1 }, CancellationToken.None);
         Assert.False(open.IsCompleted, "the latch opened early");
-        await two.Counters.IncrementAsync("latch", new IncrementOptions { By = -1 }, s_never);
+        await two.Counters.IncrementAsync("latch", new IncrementOptions { By = -1 }, CancellationToken.None);
 
         Assert.Equal(0, (await Eventually.CompletesAsync("the latch opens", open))!.Value);
-        Assert.Equal(0, (await one.Counters.WaitAsync("latch", 1, 2, null, TimeSpan.FromMilliseconds(1), s_never))!.Value);
+        Assert.Equal(0, (await one.Counters.WaitAsync("latch", 1, 2, null, TimeSpan.FromMilliseconds(1), CancellationToken.None))!.Value);
     }
 
     [Fact]
@@ -185,11 +195,11 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
         CounterState? set = await SetAsync(instance, 5);
 
-        Assert.Equal(set, await instance.Counters.GetAsync("c", s_never));
+        Assert.Equal(set, await instance.Counters.GetAsync("c", CancellationToken.None));
         Assert.Equal("5", await instance.TextAsync(Path));
         CounterState? again = await SetAsync(instance, long.MinValue);
         Assert.True(again!.Version > set!.Version);
-        Assert.Equal(again, await instance.Counters.GetAsync("c", s_never));
+        Assert.Equal(again, await instance.Counters.GetAsync("c", CancellationToken.None));
     }
 
     [Fact]
@@ -204,7 +214,7 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
         Assert.Null(await SetAsync(instance, 3, new StateCondition(true, [first.Version])));
         Assert.Equal(RemoveResult.ConditionFailed, await RemoveAsync(instance, new StateCondition(true, [first.Version])));
-        Assert.Equal(second, await instance.Counters.GetAsync("c", s_never));
+        Assert.Equal(second, await instance.Counters.GetAsync("c", CancellationToken.None));
 
         Assert.Equal(RemoveResult.Removed, await RemoveAsync(instance, new StateCondition(true, [second.Version])));
         Assert.Equal(RemoveResult.NotFound, await RemoveAsync(instance, new StateCondition(true, [second.Version])));
@@ -230,10 +240,10 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         var condition = new StateCondition(true, [(await SetAsync(one, 0))!.Version]);
 
-        CounterState?[] answers = await Task.WhenAll(Enumerable.Range(1, 40).Select(i => SetAsync(i % 2 == 0 ? one : two, i, condition)));
+        CounterState?[] responses = await Task.WhenAll(Enumerable.Range(1, 40).Select(i => SetAsync(i % 2 == 0 ? one : two, i, condition)));
 
-        CounterState winner = Assert.Single(answers.OfType<CounterState>());
-        Assert.Equal(winner, await one.Counters.GetAsync("c", s_never));
+        CounterState winner = Assert.Single(responses.OfType<CounterState>());
+        Assert.Equal(winner, await one.Counters.GetAsync("c", CancellationToken.None));
     }
 
     [Fact]
@@ -245,7 +255,7 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         for (int i = 0; i < 50; i++)
         {
             sets.Add(SetAsync(instance, i * 10));
-            increments.Add(instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
+            increments.Add(instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None));
         }
 
         long[] versions = [.. (await Task.WhenAll(sets)).Select(state => state!.Version)];
@@ -260,22 +270,22 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         foreach (string name in new[] { "b:2", "a", "b:10", "b", "removed", "c" })
         {
-            await instance.Counters.SetAsync(name, 1, StateCondition.None, s_never);
+            await instance.Counters.SetAsync(name, 1, StateCondition.None, CancellationToken.None);
         }
 
-        await instance.Counters.RemoveAsync("removed", StateCondition.None, s_never);
+        await instance.Counters.RemoveAsync("removed", StateCondition.None, CancellationToken.None);
         await instance.Direct.CreateAsync("/lockservice/counters/b:invalid*name", "1"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:word", "one"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:parent", "1"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:parent/child");
 
-        Page<CounterState> all = await instance.Counters.ListAsync("", "", 1_000, s_never);
-        Page<CounterState> first = await instance.Counters.ListAsync("b", "", 2, s_never);
-        Page<CounterState> second = await instance.Counters.ListAsync("b", first.Next!, 2, s_never);
+        Page<CounterState> all = await instance.Counters.ListAsync("", "", 1_000, CancellationToken.None);
+        Page<CounterState> first = await instance.Counters.ListAsync("b", "", 2, CancellationToken.None);
+        Page<CounterState> second = await instance.Counters.ListAsync("b", first.Next!, 2, CancellationToken.None);
 
         Assert.Equal(["a", "b", "b:10", "b:2", "c"], all.Items.Select(item => item.Name));
         Assert.Null(all.Next);
-        Assert.Equal(await instance.Counters.GetAsync("a", s_never), all.Items[0]);
+        Assert.Equal(await instance.Counters.GetAsync("a", CancellationToken.None), all.Items[0]);
         Assert.Equal(["b", "b:10"], first.Items.Select(item => item.Name));
         Assert.Equal("b:10", first.Next);
         Assert.Equal(["b:2"], second.Items.Select(item => item.Name));
@@ -287,6 +297,6 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
-        Assert.Empty((await instance.Counters.ListAsync("", "", 1, s_never)).Items);
+        Assert.Empty((await instance.Counters.ListAsync("", "", 1, CancellationToken.None)).Items);
     }
 }

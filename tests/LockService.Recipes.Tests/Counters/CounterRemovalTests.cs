@@ -16,8 +16,6 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
 {
     private const string Path = "/lockservice/counters/c";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Fact]
     public async Task Removed_counter_is_not_found_and_its_znode_version_keeps_counting()
     {
@@ -26,14 +24,14 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
 
         Assert.Equal(RemoveResult.Removed, await RemoveAsync(instance));
 
-        Assert.Null(await instance.Counters.GetAsync("c", s_never));
-        Assert.Empty((await instance.Counters.ListAsync("", "", 10, s_never)).Items);
+        Assert.Null(await instance.Counters.GetAsync("c", CancellationToken.None));
+        Assert.Empty((await instance.Counters.ListAsync("", "", 10, CancellationToken.None)).Items);
         Assert.Equal(RemoveResult.NotFound, await RemoveAsync(instance));
         Assert.Equal(
             new IncrementResult(8, 7, InRange: true),
-            await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 7 }, s_never)
+            await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 7 }, CancellationToken.None)
         );
-        Assert.True((await instance.Counters.GetAsync("c", s_never))!.Version > before!.Version);
+        Assert.True((await instance.Counters.GetAsync("c", CancellationToken.None))!.Version > before!.Version);
         Assert.Equal(2, (await instance.Direct.ExistsAsync(Path))?.Version);
     }
 
@@ -44,7 +42,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         for (int i = 0; i < 3; i++)
         {
-            await one.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
+            await one.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, CancellationToken.None);
         }
 
         // The first instance has cached version 2 of the znode. If the removal deleted the znode, the three sets would re-create it and
@@ -56,19 +54,24 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
             await SetAsync(two, 5);
         }
 
-        Assert.Equal(new IncrementResult(6, 5, InRange: true), await one.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
+        Assert.Equal(
+            new IncrementResult(6, 5, InRange: true),
+            await one.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
+        );
     }
 
     [Fact]
     public async Task Znode_with_children_is_rejected_as_foreign_and_left_unchanged()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions(), CancellationToken.None);
         await instance.Direct.CreateAsync(Path, "1"u8.ToArray());
         await instance.Direct.CreateAsync($"{Path}/child");
 
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", s_never));
+        await Assert.ThrowsAsync<WrongKindException>(() =>
+            instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
+        );
+        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
         await Assert.ThrowsAsync<WrongKindException>(() => SetAsync(instance, 2));
         await Assert.ThrowsAsync<WrongKindException>(() => RemoveAsync(instance));
         Assert.Equal("1", await instance.TextAsync(Path));
@@ -92,7 +95,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         await SweepForAsync(sweeper, clock, TimeSpan.FromMinutes(2));
 
         Assert.Null(await instance.Direct.ExistsAsync(Path));
-        Assert.Equal(1, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never)).Value);
+        Assert.Equal(1, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)).Value);
     }
 
     [Fact]
@@ -103,10 +106,10 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         Tombstones sweeper = Sweeper(instance, clock);
         await SetAsync(instance, 1);
         await RemoveAsync(instance);
-        await sweeper.SweepAsync(s_never);
+        await sweeper.SweepAsync(CancellationToken.None);
         clock.MonotonicOffset += Tombstones.Kept * 2;
 
-        await sweeper.SweepAsync(s_never);
+        await sweeper.SweepAsync(CancellationToken.None);
 
         Assert.Null(await instance.Direct.ExistsAsync(Path));
     }
@@ -140,9 +143,11 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
             },
             clock
         );
-        await Task.WhenAll(Enumerable.Range(0, 10).Select(i => instance.Counters.SetAsync($"live-{i}", 1, StateCondition.None, s_never)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 10).Select(i => instance.Counters.SetAsync($"live-{i}", 1, StateCondition.None, CancellationToken.None))
+        );
         await SetAsync(instance, 1);
-        await sweeper.SweepAsync(s_never);
+        await sweeper.SweepAsync(CancellationToken.None);
         await RemoveAsync(instance);
 
         await SweepForAsync(sweeper, clock, TimeSpan.FromMinutes(9));
@@ -156,12 +161,12 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Recreated_counter_has_a_higher_version_than_before()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
-        CounterState before = (await instance.Counters.GetAsync("c", s_never))!;
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
+        CounterState before = (await instance.Counters.GetAsync("c", CancellationToken.None))!;
         await instance.Direct.DeleteAsync("/lockservice/counters/c");
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
 
-        CounterState after = (await instance.Counters.GetAsync("c", s_never))!;
+        CounterState after = (await instance.Counters.GetAsync("c", CancellationToken.None))!;
 
         Assert.Equal(before.Value, after.Value);
         Assert.True(after.Version > before.Version);
@@ -173,11 +178,11 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     /// <summary>Sweeps once a minute for the given time, including at its start and its end.</summary>
     private static async Task SweepForAsync(Tombstones sweeper, FaultyClock clock, TimeSpan time)
     {
-        await sweeper.SweepAsync(s_never);
+        await sweeper.SweepAsync(CancellationToken.None);
         for (TimeSpan passed = TimeSpan.Zero; passed < time; passed += TimeSpan.FromMinutes(1))
         {
             clock.MonotonicOffset += TimeSpan.FromMinutes(1);
-            await sweeper.SweepAsync(s_never);
+            await sweeper.SweepAsync(CancellationToken.None);
         }
     }
 }

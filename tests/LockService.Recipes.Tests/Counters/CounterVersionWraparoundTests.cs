@@ -16,8 +16,6 @@ public sealed class CounterVersionWraparoundTests(CounterVersionWraparoundTests.
 {
     private const string Path = "/lockservice/counters/c";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Theory]
     [InlineData(int.MaxValue - 1, new[] { int.MaxValue, int.MinValue, int.MinValue + 1 })]
     [InlineData(-3, new[] { -2, 0, 1 })]
@@ -28,7 +26,7 @@ public sealed class CounterVersionWraparoundTests(CounterVersionWraparoundTests.
 
         foreach (int version in versions)
         {
-            await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+            await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
             Assert.Equal(version, (await instance.Direct.ExistsAsync(Path))?.Version);
         }
 
@@ -76,12 +74,12 @@ public sealed class CounterVersionWraparoundTests(CounterVersionWraparoundTests.
     {
         await using TestInstance instance = await StartAtAsync(version);
 
-        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 100 }, s_never)).InRange);
-        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 100 }, s_never)).InRange);
+        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 100 }, CancellationToken.None)).InRange);
+        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 100 }, CancellationToken.None)).InRange);
         Assert.Equal(version, (await instance.Direct.ExistsAsync(Path))?.Version);
-        Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, s_never));
-        Assert.Null(await instance.Counters.GetAsync("c", s_never));
-        Assert.Equal(5, (await instance.Counters.SetAsync("c", 5, StateCondition.None, s_never))?.Value);
+        Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, CancellationToken.None));
+        Assert.Null(await instance.Counters.GetAsync("c", CancellationToken.None));
+        Assert.Equal(5, (await instance.Counters.SetAsync("c", 5, StateCondition.None, CancellationToken.None))?.Value);
     }
 
     /// <summary>Starts an instance whose counter has the value 100 and the given znode version.</summary>
@@ -97,7 +95,7 @@ public sealed class CounterVersionWraparoundTests(CounterVersionWraparoundTests.
         var results = new List<IncrementResult>();
         for (int i = 0; i < 20; i++)
         {
-            results.Add(await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never));
+            results.Add(await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None));
         }
 
         return results;
@@ -127,7 +125,7 @@ public sealed class CounterVersionWraparoundTests(CounterVersionWraparoundTests.
                 {
                     await client.CreateAsync(chroot);
                     await using TestInstance maker = await TestInstance.StartAsync(Server, chroot);
-                    await maker.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+                    await maker.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
                 }
             }
 

@@ -65,9 +65,9 @@ public abstract class ElectionExactlyOnceTests(ZooKeeperFixture zookeeper, LossR
                 Func<Task?, Task> lose = Losses.Arrange(instance, loss);
                 Task<string> call = CallAsync(instance.Elections, change, leader?.LeaseId, key);
                 await lose(null);
-                string answer = await Eventually.CompletesAsync("the call completes", call);
+                string response = await Eventually.CompletesAsync("the call completes", call);
 
-                Assert.Equal("done", answer);
+                Assert.Equal("done", response);
                 ElectionState state = await elsewhere.Elections.GetAsync("e", default);
                 switch (change)
                 {

@@ -69,13 +69,13 @@ public sealed class ElectionRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixt
 
     [Fact]
     public Task Only_the_leader_can_proclaim_and_proclaiming_does_not_renew_its_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ElectionRecipe one = site.Start().Elections;
-            ElectionRecipe two = site.Start().Elections;
+            ElectionRecipe one = cluster.Start().Elections;
+            ElectionRecipe two = cluster.Start().Elections;
             var ttl = TimeSpan.FromSeconds(4);
             Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", ttl: ttl), default));
-            TimeSpan began = site.Now;
+            TimeSpan began = cluster.Now;
             Task<CampaignResult> next = two.CampaignAsync("e", Candidate("b", "7", wait: s_long), default);
             await StandAsync(one, 1);
 
@@ -92,11 +92,11 @@ public sealed class ElectionRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixt
                 ElectionState state = await one.GetAsync("e", default);
                 Assert.Equal($"{proclaimed}", Text(state.Leader!.Value));
                 Assert.Equal((leader.Term, leader.LeaseId, leader.Term), (still!.Term, still.LeaseId, state.Leader.Term));
-                await site.PassAsync(ttl / 32);
+                await cluster.PassAsync(ttl / 32);
             }
 
             Assert.Equal("7", Text((await ElectedAsync(next)).Value));
-            site.AssertTook(began, ttl);
+            cluster.AssertTook(began, ttl);
             Assert.Null(await one.ProclaimAsync("e", leader.LeaseId, "8"u8.ToArray(), null, default));
             Assert.Equal("7", Text((await one.GetAsync("e", default)).Leader!.Value));
         });
@@ -135,9 +135,9 @@ public sealed class ElectionRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixt
 
     [Fact]
     public Task Events_report_election_proclamation_and_loss_of_the_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ElectionRecipe elections = site.Start().Elections;
+            ElectionRecipe elections = cluster.Start().Elections;
             using Subscription<ElectionEvent> events = await elections.ListenAsync("e", null, default);
             Assert.Null(Assert.Single(await events.ReadAsync(s_long, default)).State!.Leader);
 

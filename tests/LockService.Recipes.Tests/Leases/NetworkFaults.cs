@@ -28,11 +28,11 @@ internal static class NetworkFaults
     }
 
     /// <summary>Starts an instance, lets it create the znodes that a first request needs, and then slows its network down.</summary>
-    internal static async Task<Coordination> StartSlowAsync(VirtualSite site, VirtualNetwork network)
+    internal static async Task<Coordination> StartSlowAsync(VirtualCluster cluster, VirtualNetwork network)
     {
-        Coordination instance = site.Start(network: network);
+        Coordination instance = cluster.Start(network: network);
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_tenMinuteWait, default));
-        await site.PassAsync(s_second);
+        await cluster.PassAsync(s_second);
         network.Latency = s_second / 10;
         return instance;
     }

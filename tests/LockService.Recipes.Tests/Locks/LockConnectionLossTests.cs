@@ -55,51 +55,51 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Create2, RequestKind.Multi } })]
     public Task Free_lock_is_granted_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            await site.PassAsync(s_moment);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await cluster.PassAsync(s_moment);
             network.Strike(fault, kind);
 
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
 
             Assert.False(network.IsFaultWaiting);
-            await HeldOnlyByAsync(site, grant);
+            await HeldOnlyByAsync(cluster, grant);
         });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
     public Task Waiter_is_queued_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            LockRecipe other = site.Start().Locks;
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await Eventually.TrueAsync("the fault struck", () => !network.IsFaultWaiting);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
 
             await other.ReleaseAsync("report", held.LeaseId);
 
             LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.True(grant.FencingToken > held.FencingToken);
-            await HeldOnlyByAsync(site, grant);
+            await HeldOnlyByAsync(cluster, grant);
         });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead } })]
     public Task Waiter_receives_its_grant_despite_a_lost_read(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            LockRecipe other = site.Start().Locks;
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             network.Strike(fault, kind);
 
             await other.ReleaseAsync("report", held.LeaseId);
@@ -107,19 +107,19 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
             LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.False(network.IsFaultWaiting);
             Assert.True(grant.FencingToken > held.FencingToken);
-            await HeldOnlyByAsync(site, grant);
+            await HeldOnlyByAsync(cluster, grant);
         });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
     public Task Release_with_a_lost_reply_hands_the_lock_over_once(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             network.Strike(fault, kind);
 
             Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
@@ -127,19 +127,19 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
             Assert.False(network.IsFaultWaiting);
             LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
             Assert.True(grant.FencingToken > held.FencingToken);
-            await HeldOnlyByAsync(site, grant);
+            await HeldOnlyByAsync(cluster, grant);
             Assert.True(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
         });
 
     [Fact]
     public Task Release_resent_after_a_session_expiry_grants_the_next_waiter() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(s_patient, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(s_patient, network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             network.CutBeforeForwarding(RequestKind.Multi);
             network.Refuse(s_expired);
 
@@ -148,85 +148,85 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
             // The instance's session has expired, which would allow other instances to remove its waiter. There is no other instance here,
             // so the waiter is still queued and receives the lock.
             LeaseGrant next = await TestInstances.GrantedAsync(waiting);
-            Assert.Equal(next.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
+            Assert.Equal(next.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
         });
 
     [Fact]
     public Task Acquire_continues_on_a_new_session_after_an_expiry_during_its_first_read() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(s_patient, network);
-            await site.PassAsync(s_moment);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(s_patient, network);
+            await cluster.PassAsync(s_moment);
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(s_expired);
-            TimeSpan came = site.Now;
+            TimeSpan came = cluster.Now;
 
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
 
             Assert.False(network.IsFaultWaiting);
-            Assert.True(site.Now - came > s_expired);
-            Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
+            Assert.True(cluster.Now - came > s_expired);
+            Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
         });
 
     [Fact]
     public Task Handover_committed_before_the_session_expired_is_delivered() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(s_patient, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(s_patient, network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(s_expired);
 
             Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
 
             LeaseGrant grant = await TestInstances.GrantedAsync(waiting);
-            Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
+            Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
             Assert.True(grant.FencingToken > held.FencingToken);
         });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
     public Task Release_with_a_lost_reply_reports_success_and_is_applied_once(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
             Assert.True(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
 
             Assert.False(network.IsFaultWaiting);
-            Assert.Empty(await site.Observer.ContendersAsync("report"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("report"));
             Assert.False(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
         });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
     public Task Renewal_is_written_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            LeaseGrant grant = await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            LeaseGrant grant = await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
             Assert.NotNull(await instance.Locks.RenewAsync("report", grant.LeaseId, null, default));
 
             Assert.False(network.IsFaultWaiting);
-            Assert.Equal(1, (await site.Observer.HolderAsync("report")).Version);
+            Assert.Equal(1, (await cluster.Observer.HolderAsync("report")).Version);
         });
 
     [Fact]
     public Task Calls_during_an_outage_fail_at_the_deadline_and_change_nothing() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             var deadline = TimeSpan.FromSeconds(2.5);
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Refuse(deadline * 5);
@@ -243,14 +243,14 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
                 }
             )
             {
-                TimeSpan called = site.Now;
+                TimeSpan called = cluster.Now;
                 await Assert.ThrowsAsync<StoreUnavailableException>(call);
-                site.AssertTook(called, deadline);
+                cluster.AssertTook(called, deadline);
             }
 
             await Eventually.TrueAsync("the instance is back", () => instance.Status.Connected);
-            Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
-            Assert.Empty(await site.Observer.ContendersAsync("other"));
+            Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
+            Assert.Empty(await cluster.Observer.ContendersAsync("other"));
         });
 
     [Fact]
@@ -288,8 +288,8 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Assert.Single(Assert.IsType<AcquireResult.Held>(result).State.Holders);
     }
 
-    private static async Task HeldOnlyByAsync(VirtualSite site, LeaseGrant grant) =>
-        Assert.Equal(grant.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
+    private static async Task HeldOnlyByAsync(VirtualCluster cluster, LeaseGrant grant) =>
+        Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
 
     private async Task<Coordination> StartBehindProxyAsync()
     {

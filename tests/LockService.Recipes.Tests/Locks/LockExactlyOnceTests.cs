@@ -19,7 +19,6 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
     private const string Directory = "/lockservice/locks/l";
     private const string Unavailable = "unavailable";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly AcquireOptions s_try = new() { Owner = "me", Ttl = TimeSpan.FromMinutes(10) };
 
     public enum Change
@@ -67,16 +66,16 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
                 Task<string> first = CallAsync(one, change, scene);
                 Task<string> second = CallAsync(two, change, scene);
                 await lose(first);
-                string[] answers = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(first, second));
+                string[] responses = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(first, second));
                 string? waiter = scene.Waiter is null ? null : await Eventually.CompletesAsync("the waiter completes", scene.Waiter);
 
-                AssertTwoAnswers(change, scene, answers);
+                AssertTwoResponses(change, scene, responses);
                 if (waiter is not null)
                 {
                     Assert.True(IsGrant(waiter) || (waiter == Unavailable && loss.EndsSession()), waiter);
                 }
 
-                await AssertHeldAsync(one, [.. answers, waiter]);
+                await AssertHeldAsync(one, [.. responses, waiter]);
                 await AssertRenewedAsync(one, change, scene, times: 2);
             }
         );
@@ -88,42 +87,42 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
 
         Task<string> call = CallAsync(instance, change, scene);
         await lose(null);
-        string answer = await Eventually.CompletesAsync("the call completes", call);
+        string response = await Eventually.CompletesAsync("the call completes", call);
         string? waiter = scene.Waiter is null ? null : await Eventually.CompletesAsync("the waiter completes", scene.Waiter);
 
         await instance.Direct.SyncAsync("/");
         switch (change)
         {
             case Change.HandOver or Change.HandOverToKeyedWaiter:
-                Assert.Equal("released", answer);
+                Assert.Equal("released", response);
                 Assert.True(IsGrant(waiter!), waiter);
                 break;
             case Change.Release:
-                Assert.Equal("released", answer);
+                Assert.Equal("released", response);
                 break;
             default:
-                Assert.True(IsGrant(answer), answer);
+                Assert.True(IsGrant(response), response);
                 break;
         }
 
-        await AssertHeldAsync(instance, [answer, waiter]);
+        await AssertHeldAsync(instance, [response, waiter]);
         await AssertRenewedAsync(instance, change, scene, times: 1);
         if (IsKeyed(change))
         {
-            await AssertRepeatedAsync(instance, change, scene, answer);
+            await AssertRepeatedAsync(instance, change, scene, response);
         }
     }
 
     /// <summary>Creates the state that the write needs, so that the fault hits the write under test.</summary>
     private static async Task<Scene> PrepareAsync(TestInstance instance, Change change)
     {
-        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_try, s_never));
+        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_try, CancellationToken.None));
         if (change == Change.FirstAcquire)
         {
             return new Scene(null, null);
         }
 
-        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, s_never));
+        LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, CancellationToken.None));
         var scene = new Scene(held, null, (await instance.Direct.HolderAsync("l")).Version);
         switch (change)
         {
@@ -145,7 +144,7 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
             Wait = TimeSpan.FromMinutes(5),
             Key = change == Change.HandOverToKeyedWaiter ? Key(key + " of the waiter") : null,
         };
-        Task<string> waiter = GrantAsync(instance.Locks.AcquireAsync("l", options, s_never));
+        Task<string> waiter = GrantAsync(instance.Locks.AcquireAsync("l", options, CancellationToken.None));
         await instance.Direct.QueueIsAsync("l", 2);
         return waiter;
     }
@@ -156,36 +155,36 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
         switch (change)
         {
             case Change.FirstAcquire or Change.Acquire:
-                return await GrantAsync(instance.Locks.AcquireAsync("l", s_try, s_never));
+                return await GrantAsync(instance.Locks.AcquireAsync("l", s_try, CancellationToken.None));
             case Change.KeyedAcquire:
-                return await GrantAsync(instance.Locks.AcquireAsync("l", s_try with { Key = key }, s_never));
+                return await GrantAsync(instance.Locks.AcquireAsync("l", s_try with { Key = key }, CancellationToken.None));
             case Change.Renewal:
-                return Shown(await instance.Locks.RenewAsync("l", scene.Held!.LeaseId, null, s_never));
+                return Shown(await instance.Locks.RenewAsync("l", scene.Held!.LeaseId, null, CancellationToken.None));
             default:
                 return await instance.Locks.ReleaseAsync("l", scene.Held!.LeaseId) ? "released" : "lost";
         }
     }
 
-    private static void AssertTwoAnswers(Change change, Scene scene, string[] answers)
+    private static void AssertTwoResponses(Change change, Scene scene, string[] responses)
     {
         switch (change)
         {
             case Change.FirstAcquire or Change.Acquire:
-                Assert.Single(answers, IsGrant);
-                Assert.Single(answers, "held");
+                Assert.Single(responses, IsGrant);
+                Assert.Single(responses, "held");
                 break;
             case Change.KeyedAcquire:
-                Assert.True(IsGrant(answers[0]), answers[0]);
-                Assert.Equal(answers[0], answers[1]);
+                Assert.True(IsGrant(responses[0]), responses[0]);
+                Assert.Equal(responses[0], responses[1]);
                 break;
             case Change.Renewal:
-                Assert.All(answers, answer => Assert.Equal(Shown(scene.Held), answer));
+                Assert.All(responses, response => Assert.Equal(Shown(scene.Held), response));
                 break;
             case Change.Release or Change.HandOver or Change.HandOverToKeyedWaiter:
-                Assert.Equal(["lost", "released"], answers.Order());
+                Assert.Equal(["lost", "released"], responses.Order());
                 break;
             default:
-                Assert.True(IsGrant(answers[0]) || answers[0] == Unavailable, answers[0]);
+                Assert.True(IsGrant(responses[0]) || responses[0] == Unavailable, responses[0]);
                 break;
         }
     }
@@ -193,7 +192,7 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
     /// <summary>
     /// Asserts that the stored state matches the responses: the granted client is the only holder, and there are no waiters.
     /// </summary>
-    private static async Task AssertHeldAsync(TestInstance instance, string?[] answers)
+    private static async Task AssertHeldAsync(TestInstance instance, string?[] responses)
     {
         // A waiter whose session expired is removed in the background.
         await Eventually.TrueAsync("nobody waits", async () => (await instance.Direct.QueueAsync("l")).Waiters.Length == 0);
@@ -206,8 +205,8 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
         }
 
         Assert.True(holders.Count <= 1, "There is more than one holder.");
-        Assert.Equal(answers.Where(answer => answer is not null && IsGrant(answer)).Distinct(), holders);
-        LeaseResourceState state = await instance.Locks.GetAsync("l", s_never);
+        Assert.Equal(responses.Where(response => response is not null && IsGrant(response)).Distinct(), holders);
+        LeaseResourceState state = await instance.Locks.GetAsync("l", CancellationToken.None);
         Assert.Equal(holders.Count, state.Holders.Count);
         Assert.Equal(0, state.QueueLength);
     }
@@ -222,17 +221,17 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
     }
 
     /// <summary>Asserts that a retry returns the same result, or is executed if the first attempt was not applied.</summary>
-    private static async Task AssertRepeatedAsync(TestInstance instance, Change change, Scene scene, string answer)
+    private static async Task AssertRepeatedAsync(TestInstance instance, Change change, Scene scene, string response)
     {
         string again = await Eventually.CompletesAsync("the retry completes", CallAsync(instance, change, scene));
-        if (answer == Unavailable)
+        if (response == Unavailable)
         {
             Assert.True(IsGrant(again), again);
             await AssertHeldAsync(instance, [again]);
         }
         else
         {
-            Assert.Equal(answer, again);
+            Assert.Equal(response, again);
         }
     }
 
@@ -250,7 +249,7 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
 
     private static string Shown(LeaseGrant? grant) => grant is null ? "lost" : $"{grant.LeaseId} {grant.FencingToken}";
 
-    private static bool IsGrant(string answer) => answer.Contains(".l ", StringComparison.Ordinal);
+    private static bool IsGrant(string response) => response.Contains(".l ", StringComparison.Ordinal);
 
     private static bool IsKeyed(Change change) => change.ToString().StartsWith("Keyed", StringComparison.Ordinal);
 

@@ -17,10 +17,10 @@ public sealed class LockFairnessTests
 
     [Fact]
     public Task Busy_instance_pauses_for_another_instance_only_until_that_instance_has_written() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, LatencyMs);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Coordination[] instances = cluster.StartDistant(2, LatencyMs);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             var grants = new List<TimeSpan>();
             bool isOver = false;
             Task busy = Task.WhenAll(
@@ -34,11 +34,11 @@ public sealed class LockFairnessTests
                         }
                     })
             );
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             grants.Clear();
 
             await CycleAsync(instances[1]);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             isOver = true;
             await busy;
 
@@ -50,7 +50,7 @@ public sealed class LockFairnessTests
             async Task CycleAsync(Coordination instance)
             {
                 LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
-                grants.Add(site.Now);
+                grants.Add(cluster.Now);
                 await instance.Locks.ReleaseAsync("a", grant.LeaseId);
             }
         });
@@ -60,11 +60,11 @@ public sealed class LockFairnessTests
     [InlineData(1, 25)]
     [InlineData(4, 5)]
     public Task Instances_with_a_higher_latency_to_ZooKeeper_are_not_starved(int count, int latencyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination near, Coordination[] far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(count, latencyMs));
+            (Coordination near, Coordination[] far) = (cluster.StartDistant(1, latencyMs: 0.5)[0], cluster.StartDistant(count, latencyMs));
 
-            await WhileBusyAsync(site, near, s_wait, () => Task.WhenAll(
+            await WhileBusyAsync(cluster, near, s_wait, () => Task.WhenAll(
                     far.Select(async instance =>
                     {
                         LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
@@ -75,14 +75,14 @@ public sealed class LockFairnessTests
 
     [Fact]
     public Task Release_in_a_transaction_is_not_starved_by_continuous_readers_on_another_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, LatencyMs);
+            Coordination[] instances = cluster.StartDistant(2, LatencyMs);
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default)
             );
 
-            await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
+            await WhileBusyAsync(cluster, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
                 Assert.IsType<TransactionAnswer.Done>(
                     await instances[1].Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default)
                 )
@@ -90,9 +90,9 @@ public sealed class LockFairnessTests
         });
 
     /// <summary>Runs an action while eight clients of one instance acquire and release the lock continuously.</summary>
-    private static async Task WhileBusyAsync(VirtualSite site, Coordination instance, AcquireOptions options, Func<Task> act)
+    private static async Task WhileBusyAsync(VirtualCluster cluster, Coordination instance, AcquireOptions options, Func<Task> act)
     {
-        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
         bool isOver = false;
         Task busy = Task.WhenAll(
             Enumerable
@@ -106,7 +106,7 @@ public sealed class LockFairnessTests
                     }
                 })
         );
-        await site.PassAsync(TimeSpan.FromSeconds(0.2));
+        await cluster.PassAsync(TimeSpan.FromSeconds(0.2));
         try
         {
             await act();

@@ -14,8 +14,6 @@ namespace LockService.Recipes.Tests.Locks;
 /// </summary>
 public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     private TestInstances _instances = null!;
 
     public async ValueTask InitializeAsync() => _instances = await TestInstances.OnAsync(zookeeper);
@@ -30,7 +28,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         LeaseGrant first = await GrantedAsync(one, "k");
         KeyedRequest request = TestKeys.Request("k", scope: "l");
-        LeaseGrant again = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("l", Options(request), s_never));
+        LeaseGrant again = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("l", Options(request), CancellationToken.None));
 
         Assert.Equal(first with { ExpiresAt = default }, again with { ExpiresAt = default, Waited = first.Waited });
         Assert.True(request.Replayed);
@@ -67,7 +65,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
                         Wait = TimeSpan.FromMinutes(2),
                         Ttl = TimeSpan.FromMinutes(2),
                     },
-                    s_never
+                    CancellationToken.None
                 )
             ),
         ];
@@ -93,71 +91,71 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
     [Fact]
     public Task Each_retry_restarts_the_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination one = site.Start();
-            Coordination two = site.Start();
+            Coordination one = cluster.Start();
+            Coordination two = cluster.Start();
             var ttl = TimeSpan.FromSeconds(2);
             LeaseGrant first = await GrantedAsync(one, "k", ttl);
 
             for (int i = 0; i < 5; i++)
             {
-                await site.PassAsync(ttl * 0.95);
+                await cluster.PassAsync(ttl * 0.95);
                 Assert.Equal(first.LeaseId, (await GrantedAsync(two, "k", ttl)).LeaseId);
             }
 
-            Assert.NotNull(await one.Locks.RenewAsync("l", first.LeaseId, null, s_never));
+            Assert.NotNull(await one.Locks.RenewAsync("l", first.LeaseId, null, CancellationToken.None));
         });
 
     [Fact]
     public Task Retry_reports_its_own_waited_time_so_the_client_never_overestimates_the_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             LeaseGrant before = await GrantedAsync(instance, "before");
-            TimeSpan came = site.Now;
+            TimeSpan came = cluster.Now;
             Task<LeaseGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
-            await site.PassAsync(TimeSpan.FromSeconds(5));
-            TimeSpan waited = site.Now - came;
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
+            TimeSpan waited = cluster.Now - came;
             await instance.Locks.ReleaseAsync("l", before.LeaseId);
             LeaseGrant first = await waiting;
 
-            TimeSpan repeated = site.Now;
+            TimeSpan repeated = cluster.Now;
             LeaseGrant again = await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
             TimeSpan believed = repeated + again.Waited + again.Ttl;
-            await instance.Locks.RenewAsync("l", first.LeaseId, null, s_never);
-            TimeSpan renewed = site.Now;
+            await instance.Locks.RenewAsync("l", first.LeaseId, null, CancellationToken.None);
+            TimeSpan renewed = cluster.Now;
 
             Assert.InRange(first.Waited, waited - TimeSpan.FromMilliseconds(1), waited + TimeSpan.FromMilliseconds(5));
             Assert.Equal(first.Ttl, again.Ttl);
-            Assert.InRange(believed, repeated + first.Ttl, renewed + (await site.Observer.RecordAsync("l")).Lease);
+            Assert.InRange(believed, repeated + first.Ttl, renewed + (await cluster.Observer.RecordAsync("l")).Lease);
         });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Retry_with_same_key_within_10s_keeps_queue_position_and_restarts_wait_timeout(bool elsewhere) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
             var ttl = TimeSpan.FromMinutes(5);
             LeaseGrant held = await GrantedAsync(one, "before", ttl);
             using var connection = new CancellationTokenSource();
             AcquireOptions options = Options(TestKeys.Request("k", scope: "l")) with { Wait = TimeSpan.FromSeconds(20), Ttl = ttl };
             Task<AcquireResult> broken = one.Locks.AcquireAsync("l", options, connection.Token);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             Task<AcquireResult> behind = two.Locks.AcquireAsync(
                 "l",
                 new AcquireOptions { Owner = "behind", Wait = TimeSpan.FromMinutes(5) },
-                s_never
+                CancellationToken.None
             );
-            await site.PassAsync(TimeSpan.FromSeconds(14));
+            await cluster.PassAsync(TimeSpan.FromSeconds(14));
 
             await connection.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
-            await site.PassAsync(TimeSpan.FromSeconds(9));
+            await cluster.PassAsync(TimeSpan.FromSeconds(9));
             Task<LeaseGrant> again = GrantedAsync(elsewhere ? two : one, "k", ttl, wait: TimeSpan.FromSeconds(20));
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
             await one.Locks.ReleaseAsync("l", held.LeaseId);
 
             LeaseGrant granted = await again;
@@ -171,25 +169,27 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [InlineData(true, false)]
     [InlineData(false, true)]
     public Task Retry_without_a_wait_withdraws_the_waiting_attempt(bool elsewhere, bool isDisconnectNoticed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await GrantedAsync(one, "before", TimeSpan.FromMinutes(5));
             using var connection = new CancellationTokenSource();
             AcquireOptions Attempt(TimeSpan wait) => Options(TestKeys.Request("k", scope: "l")) with { Wait = wait };
             Task<AcquireResult> abandoned = one.Locks.AcquireAsync("l", Attempt(TimeSpan.FromMinutes(1)), connection.Token);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             if (isDisconnectNoticed)
             {
                 await connection.CancelAsync();
-                await site.PassAsync(TimeSpan.FromSeconds(1));
+                await cluster.PassAsync(TimeSpan.FromSeconds(1));
             }
 
-            Assert.IsType<AcquireResult.Held>(await (elsewhere ? two : one).Locks.AcquireAsync("l", Attempt(TimeSpan.Zero), s_never));
+            Assert.IsType<AcquireResult.Held>(
+                await (elsewhere ? two : one).Locks.AcquireAsync("l", Attempt(TimeSpan.Zero), CancellationToken.None)
+            );
 
             // The lock's znode is deleted when it has neither holders nor waiters, and a paused waiter counts.
             await one.Locks.ReleaseAsync("l", held.LeaseId);
-            Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
+            Assert.Empty((await cluster.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
             await Assert.ThrowsAnyAsync<Exception>(() => abandoned);
         });
 
@@ -198,11 +198,11 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     {
         Coordination instance = _instances.Start();
         LeaseGrant first = await GrantedAsync(instance, "k");
-        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
-        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
+        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), CancellationToken.None);
+        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), CancellationToken.None);
 
         LeaseGrant again = await GrantedAsync(instance, "k");
-        LeaseGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), s_never);
+        LeaseGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), CancellationToken.None);
 
         Assert.Equal(TimeSpan.FromSeconds(60), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(60), renewed!.Ttl);
@@ -211,18 +211,22 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
     [Fact]
     public Task Retry_after_the_lease_has_ended_reports_that_and_does_not_acquire_again() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
-            await site.Observer.QueueIsAsync("l", 0);
+            await cluster.Observer.QueueIsAsync("l", 0);
             KeyedRequest request = TestKeys.Request("k", scope: "l");
 
-            AcquireResult again = await instance.Locks.AcquireAsync("l", Options(request, TimeSpan.FromMilliseconds(500)), s_never);
+            AcquireResult again = await instance.Locks.AcquireAsync(
+                "l",
+                Options(request, TimeSpan.FromMilliseconds(500)),
+                CancellationToken.None
+            );
 
             Assert.IsType<AcquireResult.Ended>(again);
             Assert.False(request.Replayed);
-            Assert.Empty(await site.Observer.ContendersAsync("l"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("l"));
         });
 
     [Fact]
@@ -230,7 +234,9 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     {
         Coordination instance = _instances.Start();
         LeaseGrant holder = await GrantedAsync(instance, "holder");
-        Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("l", Options(TestKeys.Request("k", scope: "l")), s_never));
+        Assert.IsType<AcquireResult.Held>(
+            await instance.Locks.AcquireAsync("l", Options(TestKeys.Request("k", scope: "l")), CancellationToken.None)
+        );
         await instance.Locks.ReleaseAsync("l", holder.LeaseId);
 
         await GrantedAsync(instance, "k");
@@ -242,14 +248,14 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
         LeaseGrant grant = await GrantedAsync(one, "k");
-        LeaseGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
-        LeaseGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never);
+        LeaseGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, CancellationToken.None);
+        LeaseGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, CancellationToken.None);
         Assert.Equal(first! with { ExpiresAt = default }, again! with { ExpiresAt = default });
 
         bool[] released = [await one.Locks.ReleaseAsync("l", grant.LeaseId), await two.Locks.ReleaseAsync("l", grant.LeaseId)];
 
         Assert.Equal([true, false], released);
-        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, s_never));
+        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, CancellationToken.None));
     }
 
     [Theory]
@@ -274,7 +280,9 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
             await two.Locks.ReleaseAsync("l", before!.LeaseId);
         }
 
-        await Eventually.TrueAsync("somebody holds it", async () => (await two.Locks.GetAsync("l", s_never)).Holders.Count == 1);
+        await Eventually.TrueAsync("somebody holds it", async () =>
+            (await two.Locks.GetAsync("l", CancellationToken.None)).Holders.Count == 1
+        );
         await leaving.CancelAsync();
         proxy.Resume();
         await Eventually.TrueAsync("the caller has left or received its grant", () => lost.IsCompleted);
@@ -282,7 +290,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         LeaseGrant again = await GrantedAsync(two, "k", wait: wait);
 
         await _instances.QueueIsAsync("l", 1);
-        Assert.NotNull(await two.Locks.RenewAsync("l", again.LeaseId, null, s_never));
+        Assert.NotNull(await two.Locks.RenewAsync("l", again.LeaseId, null, CancellationToken.None));
     }
 
     [Theory]
@@ -292,26 +300,26 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [InlineData("renew", true)]
     [InlineData("release", false)]
     [InlineData("release", true)]
-    public async Task Retried_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool answer)
+    public async Task Retried_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool response)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);
         Coordination two = _instances.Start();
         LeaseGrant? grant = verb == "acquire" ? null : await GrantedAsync(one, "before");
         await GrantedAsync(one, "k", name: "other");
-        Task struck = answer ? proxy.DropNextReply(RequestKind.Multi) : proxy.CutBeforeForwarding(RequestKind.Multi);
+        Task struck = response ? proxy.DropNextReply(RequestKind.Multi) : proxy.CutBeforeForwarding(RequestKind.Multi);
 
-        string[] answers = [await CallAsync(one), await CallAsync(one), await CallAsync(two)];
+        string[] responses = [await CallAsync(one), await CallAsync(one), await CallAsync(two)];
 
         Assert.True(struck.IsCompleted);
-        Assert.Equal(verb == "release" ? ["True", "False", "False"] : [answers[0], answers[0], answers[0]], answers);
+        Assert.Equal(verb == "release" ? ["True", "False", "False"] : [responses[0], responses[0], responses[0]], responses);
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("l")).Count);
 
         async Task<string> CallAsync(Coordination instance) =>
             verb switch
             {
                 "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
-                "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, s_never))!.LeaseId,
+                "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, CancellationToken.None))!.LeaseId,
                 _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId)).ToString(),
             };
     }
@@ -331,7 +339,10 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         TimeSpan? ttl = null,
         TimeSpan wait = default,
         string name = "l"
-    ) => TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, Options(TestKeys.Request(key, scope: name), ttl, wait), s_never));
+    ) =>
+        TestInstances.GrantedAsync(
+            instance.Locks.AcquireAsync(name, Options(TestKeys.Request(key, scope: name), ttl, wait), CancellationToken.None)
+        );
 
     private Task<LeaseRecord> RecordAsync() => _instances.Observer.RecordAsync("l");
 }

@@ -136,35 +136,35 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [InlineData("report")]
     [InlineData("équipe/ключ/𞤀")]
     public Task Waiter_is_granted_the_lock_when_the_lease_expires(string name) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start().Locks;
-            LockRecipe two = site.Start().Locks;
+            LockRecipe one = cluster.Start().Locks;
+            LockRecipe two = cluster.Start().Locks;
             LeaseGrant first = await TestInstances.GrantedAsync(
                 one.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
             );
-            TimeSpan granted = site.Now;
+            TimeSpan granted = cluster.Now;
 
             LeaseGrant second = await TestInstances.GrantedAsync(two.AcquireAsync(name, s_wait, default));
 
-            site.AssertTook(granted, TimeSpan.FromSeconds(1));
+            cluster.AssertTook(granted, TimeSpan.FromSeconds(1));
             Assert.True(second.FencingToken > first.FencingToken);
             Assert.Null(await one.RenewAsync(name, first.LeaseId, null, default));
         });
 
     [Fact]
     public Task Lease_renewed_through_another_instance_does_not_expire() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start().Locks;
-            LockRecipe two = site.Start().Locks;
+            LockRecipe one = cluster.Start().Locks;
+            LockRecipe two = cluster.Start().Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(6) }, default)
             );
             Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
             for (int i = 0; i < 5; i++)
             {
-                await site.PassAsync(TimeSpan.FromSeconds(5.9));
+                await cluster.PassAsync(TimeSpan.FromSeconds(5.9));
                 Assert.NotNull(await two.RenewAsync("report", grant.LeaseId, null, default));
             }
 
@@ -220,17 +220,17 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Timed_out_waiter_leaves_the_queue() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-            TimeSpan sent = site.Now;
+            TimeSpan sent = cluster.Now;
 
             AcquireResult result = await locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(20) }, default);
 
-            site.AssertTook(sent, TimeSpan.FromSeconds(20));
+            cluster.AssertTook(sent, TimeSpan.FromSeconds(20));
             Assert.IsType<AcquireResult.Held>(result);
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Fact]
@@ -254,49 +254,49 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Draining_fails_the_waiters_and_removes_them_from_the_queue() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination draining = site.Start();
-            LockRecipe other = site.Start().Locks;
+            Coordination draining = cluster.Start();
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
 
             draining.Drain();
 
             await Assert.ThrowsAsync<DrainingException>(() => waiting);
             Assert.IsType<AcquireResult.Held>(await draining.Locks.AcquireAsync("report", s_try, default));
             await TestInstances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
             Assert.NotNull(await draining.Locks.RenewAsync("report", held.LeaseId, null, default));
         });
 
     [Fact]
     public Task Draining_instance_still_grants_a_free_lock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination draining = site.Start();
+            Coordination draining = cluster.Start();
             draining.Drain();
-            await site.PassAsync(TimeSpan.FromSeconds(4));
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
 
             await TestInstances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
         });
 
     [Fact]
     public Task Lease_granted_during_a_disconnection_is_delivered_after_the_reconnect() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination away = site.StartWithoutSweeps(
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination away = cluster.StartWithoutSweeps(
                 options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );
-            LockRecipe other = site.Start().Locks;
+            LockRecipe other = cluster.Start().Locks;
             await TestInstances.GrantedAsync(away.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
             Task<AcquireResult> waiting = away.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(5) }, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             Task<AcquireResult> next = other.AcquireAsync("report", s_wait, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
 
             // The instance's write that expires the lease is lost. The other instance expires the lease and grants the lock to the first
             // waiter. By the time the waiter's instance reconnects, its session has expired and the wait has timed out.

@@ -78,10 +78,10 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     /// </summary>
     [Fact]
     public Task Renewing_or_releasing_1000_leases_takes_few_transactions_even_with_a_stale_cache() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination first = site.StartWithoutSweeps();
-            await using Coordination second = site.StartWithoutSweeps();
+            await using Coordination first = cluster.StartWithoutSweeps();
+            await using Coordination second = cluster.StartWithoutSweeps();
             LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable
                     .Range(0, ManyLeases.MaxLeases)
@@ -107,9 +107,9 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             // Counts zxids, because a failed transaction takes a zxid too.
             async Task<(T Result, long Transactions)> CountAsync<T>(Func<Task<T>> call)
             {
-                long before = (await site.Observer.SetDataAsync("/", default, -1)).ModifiedZxid;
+                long before = (await cluster.Observer.SetDataAsync("/", default, -1)).ModifiedZxid;
                 T result = await call();
-                return (result, (await site.Observer.SetDataAsync("/", default, -1)).ModifiedZxid - before - 1);
+                return (result, (await cluster.Observer.SetDataAsync("/", default, -1)).ModifiedZxid - before - 1);
             }
         });
 
@@ -176,10 +176,10 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
 
     [Fact]
     public Task Failed_batch_call_distinguishes_not_applied_from_unknown() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             string[] leases =
             [
                 (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default))).LeaseId,
@@ -191,7 +191,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => instance.Leases.RenewAsync(leases, null, default));
             Assert.False(network.IsFaultWaiting);
             await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.ReleaseAsync(leases));
-            await site.PassAsync(TimeSpan.FromSeconds(10));
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
 
             Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, default)).Renewed.Count);
         });

@@ -11,7 +11,6 @@ namespace LockService.Recipes.Tests.Queues;
 /// <summary>Tests that <see cref="QueueRecipe"/> neither loses nor duplicates a message when a request, reply or session is lost.</summary>
 public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     public enum Loss
@@ -31,14 +30,14 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), CancellationToken.None);
         Func<Task> lose = Arrange(instance, loss, own);
 
-        Task<IReadOnlyList<string>> enqueue = instance.Queues.EnqueueAsync("q", TestMessages.Bodies(2, 3), s_never);
+        Task<IReadOnlyList<string>> enqueue = instance.Queues.EnqueueAsync("q", TestMessages.Bodies(2, 3), CancellationToken.None);
         await lose();
         IReadOnlyList<string> ids = await Eventually.CompletesAsync("it is enqueued", enqueue);
 
-        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
+        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, CancellationToken.None);
         Assert.Equal([1, 2, 3], messages.Select(TestMessages.Number));
         Assert.Equal(ids, messages.Skip(1).Select(message => message.MessageId));
     }
@@ -52,16 +51,16 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
-        LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+        LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
         Func<Task> lose = Arrange(instance, loss, own);
 
-        Task<IReadOnlyList<LeasedMessage>> dequeue = instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
+        Task<IReadOnlyList<LeasedMessage>> dequeue = instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, CancellationToken.None);
         await lose();
         LeasedMessage second = Assert.Single(await Eventually.CompletesAsync("it is delivered", dequeue));
 
         Assert.Equal((2, 1), (TestMessages.Number(second), second.DeliveryCount));
-        Assert.Empty(await instance.Queues.AckAsync("q", [first.LeaseId, second.LeaseId], s_never));
+        Assert.Empty(await instance.Queues.AckAsync("q", [first.LeaseId, second.LeaseId], CancellationToken.None));
     }
 
     [Theory]
@@ -73,11 +72,15 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
-        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, CancellationToken.None);
         Func<Task> lose = Arrange(instance, loss, own);
 
-        Task<IReadOnlyList<string>> ack = instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never);
+        Task<IReadOnlyList<string>> ack = instance.Queues.AckAsync(
+            "q",
+            [.. messages.Select(message => message.LeaseId)],
+            CancellationToken.None
+        );
         await lose();
 
         Assert.Empty(await Eventually.CompletesAsync("it is acknowledged", ack));
@@ -107,7 +110,7 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
             {
                 await room.WaitAsync();
                 await instances[producer % 2]
-                    .Queues.EnqueueAsync("q", TestMessages.Bodies((producer * 100_000) + enqueued[producer]), s_never);
+                    .Queues.EnqueueAsync("q", TestMessages.Bodies((producer * 100_000) + enqueued[producer]), CancellationToken.None);
                 enqueued[producer]++;
             }
         }
@@ -122,7 +125,7 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
                     3,
                     TimeSpan.FromSeconds(1),
                     s_lease,
-                    s_never
+                    CancellationToken.None
                 );
                 foreach (LeasedMessage message in messages)
                 {
@@ -132,7 +135,9 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
 
                 if (messages.Count > 0)
                 {
-                    Assert.Empty(await instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never));
+                    Assert.Empty(
+                        await instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], CancellationToken.None)
+                    );
                     Interlocked.Add(ref acknowledged, messages.Count);
                     room.Release(messages.Count);
                 }
@@ -175,7 +180,7 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
         {
             for (int i = 0; i < 60; i++)
             {
-                await one.Queues.EnqueueAsync("q", TestMessages.Bodies(i), s_never);
+                await one.Queues.EnqueueAsync("q", TestMessages.Bodies(i), CancellationToken.None);
             }
         });
         var delivered = new List<int>();
@@ -190,9 +195,15 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
                 struck = random.Next(2) == 0 ? proxy.DropNextReply(RequestKind.Multi) : proxy.CutBeforeForwarding(RequestKind.Multi);
             }
 
-            IReadOnlyList<LeasedMessage> messages = await two.Queues.DequeueAsync("q", 5, TimeSpan.FromSeconds(30), s_lease, s_never);
+            IReadOnlyList<LeasedMessage> messages = await two.Queues.DequeueAsync(
+                "q",
+                5,
+                TimeSpan.FromSeconds(30),
+                s_lease,
+                CancellationToken.None
+            );
             delivered.AddRange(messages.Select(TestMessages.Number));
-            await two.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never);
+            await two.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], CancellationToken.None);
         }
 
         await producing;
@@ -205,14 +216,16 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
     public async Task Keyed_enqueue_and_ack_are_applied_once_despite_lost_replies(bool sessionToo)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), TestKeys.Request("warm"), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), TestKeys.Request("warm"), CancellationToken.None);
 
         IReadOnlyList<string>[] ids = await LosingAsync(instance, sessionToo, key =>
-            instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), key, s_never)
+            instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), key, CancellationToken.None)
         );
-        IReadOnlyList<LeasedMessage> all = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
+        IReadOnlyList<LeasedMessage> all = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, CancellationToken.None);
         string[] leases = [.. all.Select(message => message.LeaseId)];
-        IReadOnlyList<string>[] acks = await LosingAsync(instance, sessionToo, _ => instance.Queues.AckAsync("q", leases, s_never));
+        IReadOnlyList<string>[] acks = await LosingAsync(instance, sessionToo, _ =>
+            instance.Queues.AckAsync("q", leases, CancellationToken.None)
+        );
 
         Assert.Equal(ids[0], ids[1]);
         Assert.Equal(3, all.Count);

@@ -12,38 +12,37 @@ namespace LockService.Recipes.Tests.Queues;
 /// <summary>Tests how <see cref="QueueConsumers"/> replays a dequeue that has an idempotency key.</summary>
 public sealed class QueueConsumersTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Fact]
     public Task Replayed_dequeue_returns_the_same_messages_with_restarted_leases() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe one = site.Start().Queues;
-            QueueRecipe two = site.Start().Queues;
-            await one.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start().Queues;
+            await one.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
             var lease = TimeSpan.FromSeconds(3);
             IReadOnlyList<LeasedMessage> first = await DequeueAsync(one, "k", lease);
 
             IReadOnlyList<LeasedMessage> last = first;
             for (int i = 0; i < 5; i++)
             {
-                await site.PassAsync(lease * 0.95);
+                await cluster.PassAsync(lease * 0.95);
                 last = await DequeueAsync(two, "k", lease);
             }
 
             Assert.Equal(first.Select(Shown), last.Select(Shown));
             Assert.All(last, message => Assert.Equal(1, message.DeliveryCount));
-            Assert.Empty(await one.AckAsync("q", [.. first.Select(message => message.LeaseId)], s_never));
+            Assert.Empty(await one.AckAsync("q", [.. first.Select(message => message.LeaseId)], CancellationToken.None));
         });
 
     [Fact]
     public async Task Replayed_dequeue_omits_ended_leases_and_shortens_none()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
         IReadOnlyList<LeasedMessage> first = await DequeueAsync(instance.Queues, "k", s_lease);
-        await instance.Queues.AckAsync("q", [first[0].LeaseId], s_never);
+        await instance.Queues.AckAsync("q", [first[0].LeaseId], CancellationToken.None);
         string delivery = Assert.Single(await instance.Queue.PathsAsync(QueueFolder.Deliveries));
         string extended = (await instance.TextAsync(delivery))!.Replace("60000", "90000", StringComparison.Ordinal);
         await instance.Direct.SetDataAsync(delivery, Encoding.UTF8.GetBytes(extended), -1);
@@ -59,7 +58,7 @@ public sealed class QueueConsumersTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), s_never);
+        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), CancellationToken.None);
         await one.CommitAsync(new AtomicWrite("/").Check("/", -1));
         using var leaving = new CancellationTokenSource();
         Task dropped = one.Proxy.DropNextReply(RequestKind.Multi);
@@ -87,7 +86,7 @@ public sealed class QueueConsumersTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues, string key, TimeSpan lease) =>
-        queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, TestKeys.Request(key), s_never);
+        queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, TestKeys.Request(key), CancellationToken.None);
 
     private static string Shown(LeasedMessage message) =>
         $"{message.MessageId} {message.LeaseId} {Encoding.UTF8.GetString(message.Body.Span)}";

@@ -19,7 +19,6 @@ namespace LockService.Recipes.Tests.Queues;
 /// <remarks>The znode versions show how often a write was applied.</remarks>
 public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly QueueSettings s_settings = new() { MaxLength = 7, MaxDeliveries = 1 };
 
@@ -75,7 +74,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
 
                 Task<string>[] calls = [CallAsync(one, change, leases), CallAsync(two, change, leases)];
                 await lose(calls[0]);
-                string[] answers = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(calls));
+                string[] responses = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(calls));
 
                 // Extensions and settings can be applied twice, so both calls succeed. Any other change can happen only once, and the
                 // slower call finds it already done. The exception is two calls with the same idempotency key: they count as one request,
@@ -83,7 +82,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
                 bool both = change is Change.Extension or Change.FirstSettings or Change.Settings;
                 Assert.Equal(
                     both || IsKeyed(change) ? [Done(change), Done(change)] : [Done(change), TooLate(change, leases)],
-                    answers.OrderBy(answer => answer != Done(change))
+                    responses.OrderBy(response => response != Done(change))
                 );
                 await AssertDoneAsync(one, change, times: both ? 2 : 1);
             }
@@ -96,12 +95,12 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
 
         Task<string> call = CallAsync(instance, change, leases);
         await lose(null);
-        string answer = await Eventually.CompletesAsync("the call completes", call);
+        string response = await Eventually.CompletesAsync("the call completes", call);
 
-        Assert.Equal(Done(change), answer);
+        Assert.Equal(Done(change), response);
         if (IsKeyed(change))
         {
-            Assert.Equal(answer, await CallAsync(instance, change, leases));
+            Assert.Equal(response, await CallAsync(instance, change, leases));
         }
 
         await instance.Direct.SyncAsync("/");
@@ -114,23 +113,29 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
     /// </summary>
     private static async Task<string[]> PrepareAsync(TestInstance instance, Change change)
     {
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = TestKeys.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = TestKeys.Request("k") }, CancellationToken.None);
         if (change == Change.FirstSettings)
         {
             // Create the parent znodes of all queues.
-            await instance.Queues.SetAsync("other", s_settings, StateCondition.None, null, s_never);
+            await instance.Queues.SetAsync("other", s_settings, StateCondition.None, null, CancellationToken.None);
             return [];
         }
 
         int maxDeliveries = change is Change.LastNack or Change.Redrive or Change.KeyedRedrive ? 1 : 0;
-        await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = maxDeliveries }, StateCondition.None, null, s_never);
+        await instance.Queues.SetAsync(
+            "q",
+            new QueueSettings { MaxDeliveries = maxDeliveries },
+            StateCondition.None,
+            null,
+            CancellationToken.None
+        );
         if (change is Change.Settings or Change.KeyedSettings)
         {
             return [];
         }
 
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
-        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, CancellationToken.None);
         string[] leases = [.. leased.Select(message => message.LeaseId)];
         if (
             change
@@ -142,7 +147,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
                 or Change.KeyedMessageRemoval
         )
         {
-            Assert.Empty(await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, s_never));
+            Assert.Empty(await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, CancellationToken.None));
         }
 
         return leases;
@@ -154,24 +159,24 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
         switch (change)
         {
             case Change.Nack or Change.LastNack:
-                return string.Join(',', await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, s_never));
+                return string.Join(',', await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, CancellationToken.None));
             case Change.Extension:
-                return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, s_never));
+                return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, CancellationToken.None));
             case Change.Redrive or Change.KeyedRedrive:
-                return $"{await instance.Queues.Messages.RedriveAsync("q", null, key, s_never)}";
+                return $"{await instance.Queues.Messages.RedriveAsync("q", null, key, CancellationToken.None)}";
             case Change.FirstSettings or Change.Settings or Change.KeyedSettings:
-                await instance.Queues.SetAsync("q", s_settings, StateCondition.None, key, s_never);
+                await instance.Queues.SetAsync("q", s_settings, StateCondition.None, key, CancellationToken.None);
                 return "";
             case Change.KeyedPause:
-                return $"{(await instance.Queues.PauseAsync("q", pauses: true, key, s_never))!.IsPaused}";
+                return $"{(await instance.Queues.PauseAsync("q", pauses: true, key, CancellationToken.None))!.IsPaused}";
             case Change.Purge or Change.KeyedPurge:
-                return $"{await instance.Queues.Messages.PurgeAsync("q", MessageState.Ready, key, s_never)}";
+                return $"{await instance.Queues.Messages.PurgeAsync("q", MessageState.Ready, key, CancellationToken.None)}";
             case Change.KeyedMove:
-                return $"{(await instance.Queues.Messages.ChangeAsync("q", MessageIn(leases[0]), null, 9, key, s_never)).Change}";
+                return $"{(await instance.Queues.Messages.ChangeAsync("q", MessageIn(leases[0]), null, 9, key, CancellationToken.None)).Change}";
             case Change.KeyedMessageRemoval:
-                return $"{await instance.Queues.Messages.RemoveAsync("q", MessageIn(leases[0]), isForced: false, key, s_never)}";
+                return $"{await instance.Queues.Messages.RemoveAsync("q", MessageIn(leases[0]), isForced: false, key, CancellationToken.None)}";
             default:
-                return $"{await instance.Queues.RemoveAsync("q", StateCondition.None, key, s_never)}";
+                return $"{await instance.Queues.RemoveAsync("q", StateCondition.None, key, CancellationToken.None)}";
         }
     }
 
@@ -200,7 +205,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
         if (change is Change.Removal or Change.KeyedRemoval)
         {
             Assert.Null(await instance.Queue.TreeAsync());
-            await instance.Get<QueueSweep>().SweepAsync(s_never);
+            await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
             await Eventually.TrueAsync("nothing is left of the queue", async () =>
                 (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0
             );

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Tests.Queues;
 /// </remarks>
 public sealed class QueueHistoryTests(ITestOutputHelper output)
 {
-    private const int Consumers = 4 * Site.Instances;
+    private const int Consumers = 4 * ProxiedCluster.Instances;
 
     /// <summary>
     /// Producers pause at this many unacknowledged messages, because the consumers are deliberately slow and must drain the queue at the
@@ -38,26 +38,32 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
     private async Task RunAsync(int faults, int seed)
     {
         await using TestServer server = await TestServer.StartAnyAsync();
-        await using var site = new Site(server);
+        await using var cluster = new ProxiedCluster(server);
 
         // Without a backoff, a message whose lease expires several times cannot hold up the end of the test.
         var settings = new QueueSettings { Backoff = TimeSpan.Zero };
         await Eventually.TrueAsync("the queue exists", async () =>
             await TriedAsync(() =>
-                site[0].CallAsync(queues => queues.SetAsync("q", settings, StateCondition.None, null, CancellationToken.None))
+                cluster[0].CallAsync(queues => queues.SetAsync("q", settings, StateCondition.None, null, CancellationToken.None))
             ) == true
         );
         var checker = new QueueChecker(TimeProvider.System);
         using var producing = new CancellationTokenSource();
         using var consuming = new CancellationTokenSource();
-        Task[] producers = [.. Enumerable.Range(0, Site.Instances).Select(i => ProduceAsync(site, checker, i, seed + i, producing.Token))];
-        Task[] consumers = [.. Enumerable.Range(0, Consumers).Select(i => ConsumeAsync(site, checker, i, seed - i - 1, consuming.Token))];
+        Task[] producers =
+        [
+            .. Enumerable.Range(0, ProxiedCluster.Instances).Select(i => ProduceAsync(cluster, checker, i, seed + i, producing.Token)),
+        ];
+        Task[] consumers =
+        [
+            .. Enumerable.Range(0, Consumers).Select(i => ConsumeAsync(cluster, checker, i, seed - i - 1, consuming.Token)),
+        ];
 
-        await DisturbAsync(site, new Random(seed), faults);
+        await DisturbAsync(cluster, new Random(seed), faults);
         await Eventually.TrueAsync("enough was delivered", () => checker.Deliveries > 50, TimeSpan.FromMinutes(2));
         await producing.CancelAsync();
         await Eventually.CompletesAsync("the producers end", Task.WhenAll(producers), TimeSpan.FromMinutes(2));
-        await Eventually.TrueAsync("the queue is empty", () => IsEmptyAsync(site), TimeSpan.FromMinutes(2));
+        await Eventually.TrueAsync("the queue is empty", () => IsEmptyAsync(cluster), TimeSpan.FromMinutes(2));
         await consuming.CancelAsync();
         await Eventually.CompletesAsync("the consumers end", Task.WhenAll(consumers), TimeSpan.FromMinutes(2));
 
@@ -68,7 +74,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         Assert.True(violations.Count == 0, $"seed {seed}, {checker.Deliveries} deliveries: {string.Join("; ", violations.Take(20))}");
     }
 
-    private async Task ProduceAsync(Site site, QueueChecker checker, int producer, int seed, CancellationToken stop)
+    private async Task ProduceAsync(ProxiedCluster cluster, QueueChecker checker, int producer, int seed, CancellationToken stop)
     {
         var random = new Random(seed);
         for (int i = 0; !stop.IsCancellationRequested; i++)
@@ -77,7 +83,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             string body = $"\"{producer}/{i}\"";
             _waiting[body] = true;
             bool? certain = await TriedAsync(() =>
-                site[producer]
+                cluster[producer]
                     .CallAsync(queues =>
                         queues.EnqueueAsync(
                             "q",
@@ -105,7 +111,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         }
     }
 
-    private async Task ConsumeAsync(Site site, QueueChecker checker, int consumer, int seed, CancellationToken stop)
+    private async Task ConsumeAsync(ProxiedCluster cluster, QueueChecker checker, int consumer, int seed, CancellationToken stop)
     {
         var random = new Random(seed);
         while (!stop.IsCancellationRequested)
@@ -114,7 +120,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             IReadOnlyList<LeasedMessage> messages = [];
             long sentAt = checker.Now;
             bool? done = await TriedAsync(async () =>
-                messages = await site[consumer]
+                messages = await cluster[consumer]
                     .CallAsync(queues =>
                         queues.DequeueAsync("q", max, TimeSpan.FromMilliseconds(300), s_lease, null, CancellationToken.None)
                     )
@@ -132,13 +138,13 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
                     .ToList()
             )
             {
-                await ProcessAsync(site[random.Next(Site.Instances)], checker, message, delivery, random);
+                await ProcessAsync(cluster[random.Next(ProxiedCluster.Instances)], checker, message, delivery, random);
             }
         }
     }
 
     private async Task ProcessAsync(
-        SiteInstance instance,
+        ClusterInstance instance,
         QueueChecker checker,
         LeasedMessage message,
         QueueChecker.Delivery delivery,
@@ -179,7 +185,12 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         await AcknowledgeAsync(instance, checker, message, delivery);
     }
 
-    private async Task AcknowledgeAsync(SiteInstance instance, QueueChecker checker, LeasedMessage message, QueueChecker.Delivery delivery)
+    private async Task AcknowledgeAsync(
+        ClusterInstance instance,
+        QueueChecker checker,
+        LeasedMessage message,
+        QueueChecker.Delivery delivery
+    )
     {
         checker.LettingGo(delivery);
         IReadOnlyList<string> lost = [];
@@ -221,7 +232,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task DisturbAsync(Site site, Random random, int faults)
+    private static async Task DisturbAsync(ProxiedCluster cluster, Random random, int faults)
     {
         for (int turn = 0; turn < faults; turn++)
         {
@@ -229,25 +240,27 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             switch (turn % 8)
             {
                 case 2:
-                    site.Kill(random.Next(Site.Instances), closesConnections: random.Next(2) == 0);
+                    cluster.Kill(random.Next(ProxiedCluster.Instances), closesConnections: random.Next(2) == 0);
                     break;
                 case 4:
-                    site.Replace(random.Next(Site.Instances));
+                    cluster.Replace(random.Next(ProxiedCluster.Instances));
                     break;
                 case 6:
-                    await site.RestartZooKeeperAsync();
+                    await cluster.RestartZooKeeperAsync();
                     break;
                 default:
-                    site.Disturb(random.Next(Site.Instances), random);
+                    cluster.Disturb(random.Next(ProxiedCluster.Instances), random);
                     break;
             }
         }
     }
 
-    private static async Task<bool> IsEmptyAsync(Site site)
+    private static async Task<bool> IsEmptyAsync(ProxiedCluster cluster)
     {
         QueueState? state = null;
-        bool? read = await TriedAsync(async () => state = await site[0].CallAsync(queues => queues.GetAsync("q", CancellationToken.None)));
+        bool? read = await TriedAsync(async () =>
+            state = await cluster[0].CallAsync(queues => queues.GetAsync("q", CancellationToken.None))
+        );
         return read == true && state is { Ready: 0, Delayed: 0, Leased: 0 };
     }
 }

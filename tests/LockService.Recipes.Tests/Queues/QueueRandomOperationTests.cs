@@ -33,10 +33,10 @@ public sealed class QueueRandomOperationTests
     /// <see cref="StoreUnavailableException"/> or, if it spins, with the scenario's timeout.
     /// </summary>
     private static Task PlayRandomAsync(int seed, int steps) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var random = new Random(seed);
-            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe[] instances = [cluster.Start().Queues, cluster.Start().Queues];
             List<string> ids = ["none"];
             List<string> leases = ["none"];
             for (int step = 0; step < steps; step++)
@@ -107,7 +107,7 @@ public sealed class QueueRandomOperationTests
                         break;
                     case 15:
                         await queues.Messages.RemoveAsync("q", Recent(ids), isForced: true, null, default);
-                        await site.PassAsync(TimeSpan.FromMilliseconds(Pick(0, 200, 3_000)));
+                        await cluster.PassAsync(TimeSpan.FromMilliseconds(Pick(0, 200, 3_000)));
                         break;
                     default:
                         await AssertReadyMessageIsDeliveredAsync(queues);

@@ -12,7 +12,6 @@ namespace LockService.Recipes.Tests.Queues;
 /// <summary>Tests how <see cref="QueueRecipe"/> enqueues, delivers and acknowledges messages.</summary>
 public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_shortLease = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(60);
@@ -21,10 +20,10 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     public async Task Messages_are_delivered_in_enqueue_order()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        IReadOnlyList<string> first = await instance.Queues.EnqueueAsync("q", Bodies(1, 2, 3), s_never);
-        IReadOnlyList<string> second = await instance.Queues.EnqueueAsync("q", Bodies(4), s_never);
+        IReadOnlyList<string> first = await instance.Queues.EnqueueAsync("q", Bodies(1, 2, 3), CancellationToken.None);
+        IReadOnlyList<string> second = await instance.Queues.EnqueueAsync("q", Bodies(4), CancellationToken.None);
 
-        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
+        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, CancellationToken.None);
 
         Assert.Equal([1, 2, 3, 4], messages.Select(Number));
         Assert.Equal([.. first, .. second], messages.Select(message => message.MessageId));
@@ -37,7 +36,7 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
-        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
 
         Assert.Null(await instance.Direct.ExistsAsync("/lockservice/queues"));
     }
@@ -47,11 +46,11 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Queues.EnqueueAsync("q", Bodies(1), s_never);
-        await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never);
+        await one.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+        await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None);
 
-        Assert.Empty(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        Assert.Empty(await two.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        Assert.Empty(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
+        Assert.Empty(await two.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
     }
 
     [Fact]
@@ -59,32 +58,36 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Queues.EnqueueAsync("q", Bodies(1), s_never);
-        LeasedMessage message = Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        await one.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+        LeasedMessage message = Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
 
-        Assert.Empty(await two.Queues.AckAsync("q", [message.LeaseId], s_never));
+        Assert.Empty(await two.Queues.AckAsync("q", [message.LeaseId], CancellationToken.None));
 
         Assert.Empty(await one.Queue.PathsAsync(QueueFolder.Messages));
         Assert.Empty(await one.Queue.PathsAsync(QueueFolder.Deliveries));
-        Assert.Equal([message.LeaseId], await one.Queues.AckAsync("q", [message.LeaseId], s_never));
+        Assert.Equal([message.LeaseId], await one.Queues.AckAsync("q", [message.LeaseId], CancellationToken.None));
     }
 
     [Fact]
     public Task Message_with_an_expired_lease_returns_to_its_original_position() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", Bodies(1, 2), s_never);
-            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
-            TimeSpan leased = site.Now;
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", Bodies(1, 2), CancellationToken.None);
+            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None));
+            TimeSpan leased = cluster.Now;
 
-            await Eventually.TrueAsync("the lease has expired", async () => await queues.GetAsync("q", s_never) is { Delayed: 1 });
-            site.AssertTook(leased, s_shortLease);
-            await Eventually.TrueAsync("the message is back", async () => await queues.GetAsync("q", s_never) is { Ready: 2 });
+            await Eventually.TrueAsync("the lease has expired", async () =>
+                await queues.GetAsync("q", CancellationToken.None) is { Delayed: 1 }
+            );
+            cluster.AssertTook(leased, s_shortLease);
+            await Eventually.TrueAsync("the message is back", async () =>
+                await queues.GetAsync("q", CancellationToken.None) is { Ready: 2 }
+            );
             LeasedMessage[] later =
             [
-                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never),
-                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never),
+                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None),
+                .. await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None),
             ];
 
             Assert.Equal([1, 2], later.Select(Number));
@@ -94,16 +97,16 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
 
     [Fact]
     public Task Expired_lease_cannot_acknowledge_but_the_next_lease_can() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", Bodies(1), s_never);
-            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
-            LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None));
+            LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None));
 
-            Assert.Equal([early.LeaseId], await queues.AckAsync("q", [early.LeaseId, late.LeaseId], s_never));
+            Assert.Equal([early.LeaseId], await queues.AckAsync("q", [early.LeaseId, late.LeaseId], CancellationToken.None));
             Assert.Equal(2, late.DeliveryCount);
-            Assert.Empty(await new QueueNodes(site.Observer, "q").PathsAsync(QueueFolder.Messages));
+            Assert.Empty(await new QueueNodes(cluster.Observer, "q").PathsAsync(QueueFolder.Messages));
         });
 
     [Theory]
@@ -116,19 +119,19 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
-        Assert.Equal([leaseId], await instance.Queues.AckAsync("q", [leaseId], s_never));
+        Assert.Equal([leaseId], await instance.Queues.AckAsync("q", [leaseId], CancellationToken.None));
     }
 
     [Fact]
     public async Task Lease_id_with_a_wrong_secret_acknowledges_nothing()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", Bodies(1), s_never);
-        LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        await instance.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+        LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
         string forged = string.Concat(new string('0', 32), message.LeaseId.AsSpan(32));
 
-        Assert.Equal([forged], await instance.Queues.AckAsync("q", [forged], s_never));
-        Assert.Empty(await instance.Queues.AckAsync("q", [message.LeaseId], s_never));
+        Assert.Equal([forged], await instance.Queues.AckAsync("q", [forged], CancellationToken.None));
+        Assert.Empty(await instance.Queues.AckAsync("q", [message.LeaseId], CancellationToken.None));
     }
 
     [Theory]
@@ -143,8 +146,8 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
             await EmptyAsync(one);
         }
 
-        Task<IReadOnlyList<LeasedMessage>> waiting = one.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
-        await two.Queues.EnqueueAsync("q", Bodies(7), s_never);
+        Task<IReadOnlyList<LeasedMessage>> waiting = one.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None);
+        await two.Queues.EnqueueAsync("q", Bodies(7), CancellationToken.None);
 
         Assert.Equal(7, Number(Assert.Single(await Eventually.CompletesAsync("the message is delivered", waiting))));
     }
@@ -156,17 +159,17 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         for (int i = 0; i < 500; i += 100)
         {
-            await one.Queues.EnqueueAsync("q", Bodies([.. Enumerable.Range(i, 100)]), s_never);
+            await one.Queues.EnqueueAsync("q", Bodies([.. Enumerable.Range(i, 100)]), CancellationToken.None);
         }
 
-        Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        await two.Queues.EnqueueAsync("q", [new NewMessage(Bodies(1000)[0]) { Priority = 1 }], null, s_never);
+        Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
+        await two.Queues.EnqueueAsync("q", [new NewMessage(Bodies(1000)[0]) { Priority = 1 }], null, CancellationToken.None);
 
         await Eventually.TrueAsync("it goes before the others", async () =>
-            Number(Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never))) == 1000
+            Number(Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None))) == 1000
         );
 
-        Assert.NotEmpty(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        Assert.NotEmpty(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
     }
 
     [Fact]
@@ -175,10 +178,10 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<IReadOnlyList<LeasedMessage>>[] waiting =
         [
-            .. Enumerable.Range(0, 5).Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never)),
+            .. Enumerable.Range(0, 5).Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None)),
         ];
 
-        await instance.Queues.EnqueueAsync("q", Bodies(0, 1, 2, 3, 4), s_never);
+        await instance.Queues.EnqueueAsync("q", Bodies(0, 1, 2, 3, 4), CancellationToken.None);
 
         IReadOnlyList<LeasedMessage>[] served = await Eventually.CompletesAsync("all are served", Task.WhenAll(waiting));
         Assert.Equal([0, 1, 2, 3, 4], served.Select(messages => Number(Assert.Single(messages))));
@@ -186,30 +189,32 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
 
     [Fact]
     public Task Dequeue_returns_empty_on_timeout() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            TimeSpan came = site.Now;
+            QueueRecipe queues = cluster.Start().Queues;
+            TimeSpan came = cluster.Now;
 
-            Assert.Empty(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+            Assert.Empty(await queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None));
 
-            site.AssertTook(came, s_longWait);
+            cluster.AssertTook(came, s_longWait);
         });
 
     [Fact]
     public Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
-            Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
+            await using Coordination instance = cluster.StartWithoutSweeps();
+            Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None);
 
             instance.Drain();
 
             await Assert.ThrowsAsync<DrainingException>(() => waiting);
-            await site.PassAsync(TimeSpan.FromSeconds(3));
-            await instance.Queues.EnqueueAsync("q", Bodies(1), s_never);
-            Assert.Single(await instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
-            await Assert.ThrowsAsync<DrainingException>(() => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            await instance.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None));
+            await Assert.ThrowsAsync<DrainingException>(() =>
+                instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None)
+            );
         });
 
     [Fact]
@@ -224,8 +229,10 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
                 .Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, leaving.Token)),
         ];
 
-        await Assert.ThrowsAsync<TooManyWaitersException>(() => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
-        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+        await Assert.ThrowsAsync<TooManyWaitersException>(() =>
+            instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None)
+        );
+        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
@@ -234,8 +241,8 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     /// <summary>Creates the queue with its message and delivery segments, and leaves it empty.</summary>
     private static async Task EmptyAsync(TestInstance instance)
     {
-        await instance.Queues.EnqueueAsync("q", Bodies(0), s_never);
-        LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        await instance.Queues.AckAsync("q", [message.LeaseId], s_never);
+        await instance.Queues.EnqueueAsync("q", Bodies(0), CancellationToken.None);
+        LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
+        await instance.Queues.AckAsync("q", [message.LeaseId], CancellationToken.None);
     }
 }

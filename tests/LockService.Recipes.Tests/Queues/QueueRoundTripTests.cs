@@ -27,9 +27,9 @@ public sealed class QueueRoundTripTests
     [InlineData(false, 0, 0, "enqueue 1, dequeue 2, ack 2")]
     [InlineData(false, 5_000, 4_000, "enqueue 2, dequeue 3, ack 2")]
     public Task Calls_take_few_round_trips_if_another_instance_wrote_last(bool hasBacklog, int waitMs, int idleMs, string expected) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
+            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             TimeSpan minute = TimeSpan.FromMinutes(1);
             var counts = new List<(string Call, int RoundTrips)>();
             for (int i = 0; hasBacklog && i < Rounds; i++)
@@ -39,7 +39,7 @@ public sealed class QueueRoundTripTests
 
             for (int i = 0; i < Rounds; i++)
             {
-                await site.PassAsync(TimeSpan.FromMilliseconds(idleMs));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(idleMs));
                 NewMessage next = Numbered(hasBacklog ? Rounds + i : i);
                 await MeasureAsync("enqueue", (queues, key) => queues.EnqueueAsync("q", [next], key, default));
                 LeasedMessage message = Assert.Single(
@@ -59,19 +59,19 @@ public sealed class QueueRoundTripTests
 
             async Task<T> MeasureAsync<T>(string name, Func<QueueRecipe, KeyedRequest, Task<T>> call)
             {
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 T result = await call(instances[counts.Count % 2].Queues, TestKeys.Request($"key-{counts.Count}"));
-                counts.Add((name, (int)((site.Now - began).TotalMilliseconds / RoundTripMs)));
+                counts.Add((name, (int)((cluster.Now - began).TotalMilliseconds / RoundTripMs)));
                 return result;
             }
         });
 
     [Fact]
     public Task Dequeue_takes_three_round_trips_after_an_unexpected_conflict_and_one_again_when_the_conflicts_stop() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination other = site.StartWithoutSweeps();
-            QueueRecipe queues = site.StartDistant(1, RoundTripMs / 2)[0].Queues;
+            await using Coordination other = cluster.StartWithoutSweeps();
+            QueueRecipe queues = cluster.StartDistant(1, RoundTripMs / 2)[0].Queues;
             TimeSpan minute = TimeSpan.FromMinutes(1);
             await queues.EnqueueAsync("q", TestMessages.Bodies(0, 1), default);
             Assert.Single(await queues.DequeueAsync("q", 1, minute, minute, default));
@@ -81,9 +81,9 @@ public sealed class QueueRoundTripTests
             var counts = new List<int>();
             for (int number = 2; number <= 4; number++)
             {
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 Assert.Equal(number, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 1, minute, minute, default))));
-                counts.Add((int)((site.Now - began).TotalMilliseconds / RoundTripMs));
+                counts.Add((int)((cluster.Now - began).TotalMilliseconds / RoundTripMs));
             }
 
             Assert.Equal([3, 2, 1], counts);

@@ -61,7 +61,7 @@ public abstract class SemaphoreExactlyOnceTests(ZooKeeperFixture zookeeper, Loss
                 Func<Task?, Task> lose = Losses.Arrange(instance, loss);
                 Task<string> call = CallAsync(instance.Semaphores, change, scene.Held?.LeaseId);
                 await lose(null);
-                string answer = await Eventually.CompletesAsync("the call completes", call);
+                string response = await Eventually.CompletesAsync("the call completes", call);
                 int served = 0;
                 foreach (Task<string> waiter in scene.Waiters)
                 {
@@ -72,11 +72,11 @@ public abstract class SemaphoreExactlyOnceTests(ZooKeeperFixture zookeeper, Loss
 
                 // A waiter can lose its queue position when its session expires, and then fails as unavailable.
                 Assert.True(
-                    answer == Done
-                        || (answer == Unavailable && loss.EndsSession() && change is Change.AcquireBeside or Change.KeyedAcquireBeside),
-                    answer
+                    response == Done
+                        || (response == Unavailable && loss.EndsSession() && change is Change.AcquireBeside or Change.KeyedAcquireBeside),
+                    response
                 );
-                await AssertStateAsync(elsewhere.Semaphores, change, answer == Done, served);
+                await AssertStateAsync(elsewhere.Semaphores, change, response == Done, served);
             }
         );
 
@@ -97,14 +97,14 @@ public abstract class SemaphoreExactlyOnceTests(ZooKeeperFixture zookeeper, Loss
                 Task<string> first = CallAsync(one.Semaphores, change, scene.Held?.LeaseId, permits: 2);
                 Task<string> second = CallAsync(two.Semaphores, change, scene.Held?.LeaseId, permits: 2);
                 await lose(first);
-                string[] answers = await Eventually.CompletesAsync("both calls complete", Task.WhenAll(first, second));
+                string[] responses = await Eventually.CompletesAsync("both calls complete", Task.WhenAll(first, second));
 
                 Assert.True(
-                    answers.Count(answer => answer == Done) == 1 || (answers.Contains(Unavailable) && loss.EndsSession()),
-                    string.Join(", ", answers)
+                    responses.Count(response => response == Done) == 1 || (responses.Contains(Unavailable) && loss.EndsSession()),
+                    string.Join(", ", responses)
                 );
                 SemaphoreState state = (await two.Semaphores.GetAsync("s", default))!;
-                Assert.Equal(change == Change.Release ? 0 : answers.Count(answer => answer == Done), state.Holders.Count);
+                Assert.Equal(change == Change.Release ? 0 : responses.Count(response => response == Done), state.Holders.Count);
             }
         );
 

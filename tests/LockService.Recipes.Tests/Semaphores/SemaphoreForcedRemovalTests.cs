@@ -22,9 +22,9 @@ public sealed class SemaphoreForcedRemovalTests
     [InlineData(true)]
     [InlineData(false)]
     public Task Keyed_forced_removal_revokes_all_leases_and_is_applied_once(bool isUsed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
             Task<RemoveResult> RemoveAsync() =>
                 semaphores.RemoveAsync(
                     "s",
@@ -39,7 +39,7 @@ public sealed class SemaphoreForcedRemovalTests
 
             Assert.Equal(RemoveResult.Removed, await RemoveAsync());
 
-            Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
+            Assert.Empty((await cluster.Observer.QueueAsync("s", "semaphores")).Holders);
             PermitGrant later = await TestSemaphores.GrantedAsync(semaphores.AcquireAsync("s", TestSemaphores.Permits(limit: 1), default));
             Assert.Equal(RemoveResult.Removed, await RemoveAsync());
             Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, default));
@@ -47,11 +47,11 @@ public sealed class SemaphoreForcedRemovalTests
 
     [Fact]
     public Task Interrupted_forced_removal_that_took_effect_is_never_reported_as_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (SemaphoreRecipe here, SemaphoreRecipe elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
-            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            VirtualNetwork network = cluster.NewNetwork();
+            (SemaphoreRecipe here, SemaphoreRecipe elsewhere) = (cluster.Start(network: network).Semaphores, cluster.Start().Semaphores);
+            await Outages.AtEveryMomentAsync(cluster, network, async (name, interrupt) =>
             {
                 await elsewhere.SetAsync(name, 1, StateCondition.None, null, default);
                 await TestSemaphores.GrantedAsync(elsewhere.AcquireAsync(name, TestSemaphores.Permits(), default));
@@ -61,7 +61,7 @@ public sealed class SemaphoreForcedRemovalTests
                 );
 
                 Assert.False(
-                    failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "semaphores")).Limit is null,
+                    failure is StoreUnavailableException && (await cluster.Observer.QueueAsync(name, "semaphores")).Limit is null,
                     name
                 );
             });
@@ -69,22 +69,22 @@ public sealed class SemaphoreForcedRemovalTests
 
     [Fact]
     public Task Force_removing_a_semaphore_never_leaves_holders_without_a_limit() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, 3);
-            using Watch firstChange = (await site.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(cluster, 3);
+            using Watch firstChange = (await cluster.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
 
             await semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, NewKey());
 
             Assert.Equal(WatchEventType.NodeDeleted, (await firstChange.Changed).Type);
-            Assert.NotEqual(0, await RecordZxidAsync(site));
+            Assert.NotEqual(0, await RecordZxidAsync(cluster));
         });
 
     [Fact]
     public Task Force_removing_a_semaphore_with_more_holders_than_fit_in_one_transaction_ends_all_leases() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, ForceRelease.MaxAtOnce + 1);
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(cluster, ForceRelease.MaxAtOnce + 1);
 
             RemoveResult result = await semaphores.RemoveAsync(
                 "s",
@@ -94,19 +94,19 @@ public sealed class SemaphoreForcedRemovalTests
             );
 
             Assert.Equal(RemoveResult.Removed, result);
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/semaphores/s"));
-            Assert.NotEqual(0, await RecordZxidAsync(site));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/semaphores/s"));
+            Assert.NotEqual(0, await RecordZxidAsync(cluster));
         });
 
     [Fact]
     public Task Force_removing_a_semaphore_in_several_transactions_spares_the_lease_of_a_client_that_recreates_it() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
+            VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(5);
-            SemaphoreRecipe remover = site.Start(network: network).Semaphores;
-            SemaphoreRecipe other = await SemaphoreWithHoldersAsync(site, ForceRelease.MaxAtOnce + 1);
-            using Watch firstChange = (await site.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
+            SemaphoreRecipe remover = cluster.Start(network: network).Semaphores;
+            SemaphoreRecipe other = await SemaphoreWithHoldersAsync(cluster, ForceRelease.MaxAtOnce + 1);
+            using Watch firstChange = (await cluster.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
             Task<RemoveResult> removal = remover.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, NewKey());
 
             // Stall the removal after its first transaction, which removes the limit and all leases but one.
@@ -118,12 +118,12 @@ public sealed class SemaphoreForcedRemovalTests
             Assert.Equal(RemoveResult.Removed, await removal);
             Assert.NotNull(await other.RenewAsync("s", later.LeaseId, null, default));
             Assert.Single((await other.GetAsync("s", default))!.Holders);
-            Assert.NotEqual(0, await RecordZxidAsync(site));
+            Assert.NotEqual(0, await RecordZxidAsync(cluster));
         });
 
-    private static async Task<SemaphoreRecipe> SemaphoreWithHoldersAsync(VirtualSite site, int holders)
+    private static async Task<SemaphoreRecipe> SemaphoreWithHoldersAsync(VirtualCluster cluster, int holders)
     {
-        SemaphoreRecipe semaphores = site.Start().Semaphores;
+        SemaphoreRecipe semaphores = cluster.Start().Semaphores;
         await semaphores.SetAsync("s", holders, StateCondition.None, null, default);
         for (int i = 0; i < holders; i++)
         {

@@ -343,12 +343,12 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Expired_permits_go_to_waiters_on_any_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe one = site.Start().Semaphores;
-            SemaphoreRecipe two = site.Start().Semaphores;
+            SemaphoreRecipe one = cluster.Start().Semaphores;
+            SemaphoreRecipe two = cluster.Start().Semaphores;
             TimeSpan ttl = TimeSpan.FromSeconds(5);
-            TimeSpan begun = site.Now;
+            TimeSpan begun = cluster.Now;
             await TestSemaphores.GrantedAsync(one.AcquireAsync("s", TestSemaphores.Permits(2, limit: 3) with { Ttl = ttl }, default));
 
             PermitGrant[] granted = await Task.WhenAll(
@@ -361,7 +361,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
                     )
             );
 
-            site.AssertTook(begun, ttl);
+            cluster.AssertTook(begun, ttl);
             Assert.Equal(3, granted.DistinctBy(grant => grant.LeaseId).Count());
             Assert.Equal(0, (await one.GetAsync("s", default))!.Available);
         });
@@ -369,10 +369,10 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     /// <summary>Each round lowers the limit 200 µs later, relative to the start of an acquire on another instance.</summary>
     [Fact]
     public Task Acquire_racing_with_a_lowered_limit_never_exceeds_it() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe one = site.Start().Semaphores;
-            SemaphoreRecipe two = site.Start().Semaphores;
+            SemaphoreRecipe one = cluster.Start().Semaphores;
+            SemaphoreRecipe two = cluster.Start().Semaphores;
             int before = 0;
             int after = 0;
             for (int moment = 0; moment < 80; moment++)
@@ -382,7 +382,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
                 await TestSemaphores.GrantedAsync(two.AcquireAsync(name, TestSemaphores.Permits(), default));
 
                 Task<PermitResult> acquiring = one.AcquireAsync(name, TestSemaphores.Permits(), default);
-                await site.PassAsync(TimeSpan.FromMicroseconds(200 * moment));
+                await cluster.PassAsync(TimeSpan.FromMicroseconds(200 * moment));
                 long lowered = (await two.SetAsync(name, 1, StateCondition.None, null, default))!.Version!.Value;
 
                 PermitResult result = await acquiring;
@@ -399,11 +399,11 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
 
     [Fact]
     public Task Thousand_waiters_are_served_in_arrival_order() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int clients = 1_000;
             const int limit = 10;
-            SemaphoreRecipe[] all = [site.Start().Semaphores, site.Start().Semaphores];
+            SemaphoreRecipe[] all = [cluster.Start().Semaphores, cluster.Start().Semaphores];
             await all[0].SetAsync("s", limit, StateCondition.None, null, default);
             PermitGrant blocking = await TestSemaphores.GrantedAsync(all[0].AcquireAsync("s", TestSemaphores.Permits(limit), default));
             var held = new HashSet<int>();
@@ -421,7 +421,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
                 }
             }
 
-            TimeSpan begun = site.Now;
+            TimeSpan begun = cluster.Now;
             await all[1].ReleaseAsync("s", blocking.LeaseId);
             await Task.WhenAll(clientsOf);
 
@@ -432,7 +432,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
                     $"{pair.Second.Client} was served after {pair.First.Client}"
                 )
             );
-            Assert.InRange(site.Now - begun, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+            Assert.InRange(cluster.Now - begun, TimeSpan.Zero, TimeSpan.FromSeconds(20));
             Assert.Equal(limit, (await all[0].GetAsync("s", default))!.Available);
 
             async Task ServeAsync(int client)
@@ -445,7 +445,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
                 held.Add(client);
                 order.Add((client, grant.FencingToken));
                 Assert.True(held.Count <= limit, $"{held.Count} permits are out");
-                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(1));
                 held.Remove(client);
                 Assert.True(await mine.ReleaseAsync("s", grant.LeaseId));
             }

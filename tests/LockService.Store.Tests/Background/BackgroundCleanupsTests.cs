@@ -16,40 +16,40 @@ public sealed class BackgroundCleanupsTests
 
     [Fact]
     public Task Cleanup_is_retried_after_an_outage_but_not_after_unreadable_data() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using var cleanups = new BackgroundCleanups(() => true, site.Clock, new FakeLogger<BackgroundCleanups>());
+            await using var cleanups = new BackgroundCleanups(() => true, cluster.Clock, new FakeLogger<BackgroundCleanups>());
             int attempts = 0;
 
             cleanups.Run(() => ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new WrongKindException("unreadable"));
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             Assert.Equal((3, 0), (attempts, cleanups.Pending));
         });
 
     [Fact]
     public Task Failing_cleanup_is_abandoned_at_the_retry_limit_which_counts_only_time_while_connected() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             bool isConnected = false;
             int abandoned = 0;
-            await using var cleanups = new BackgroundCleanups(() => isConnected, site.Clock, new FakeLogger<BackgroundCleanups>());
+            await using var cleanups = new BackgroundCleanups(() => isConnected, cluster.Clock, new FakeLogger<BackgroundCleanups>());
             cleanups.Run(() => throw new StoreUnavailableException("failure"), () => abandoned++);
 
-            await site.PassAsync(BackgroundCleanups.RetryLimit * 1.1);
+            await cluster.PassAsync(BackgroundCleanups.RetryLimit * 1.1);
             isConnected = true;
-            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.9);
+            await cluster.PassAsync(BackgroundCleanups.RetryLimit * 0.9);
             Assert.Equal((1, 0), (cleanups.Pending, abandoned));
 
-            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.2);
+            await cluster.PassAsync(BackgroundCleanups.RetryLimit * 0.2);
             Assert.Equal((0, 1), (cleanups.Pending, abandoned));
         });
 
     [Fact]
     public Task Cleanup_that_keeps_failing_stops_when_it_is_disposed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            var calls = new BackgroundCleanups(() => false, site.Clock, new FakeLogger<BackgroundCleanups>());
+            var calls = new BackgroundCleanups(() => false, cluster.Clock, new FakeLogger<BackgroundCleanups>());
             calls.Run(() => throw new StoreUnavailableException("ZooKeeper is unavailable."));
 
             await calls.DisposeAsync();

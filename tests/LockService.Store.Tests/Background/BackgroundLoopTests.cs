@@ -21,7 +21,7 @@ public sealed class BackgroundLoopTests
         Task WorkAsync(CancellationToken stop) =>
             ++done switch
             {
-                1 => throw new StoreUnavailableException("no answer"),
+                1 => throw new StoreUnavailableException("no response"),
                 2 => throw new InvalidOperationException("a fault of ours"),
                 _ => Task.FromResult(again.TrySetResult()),
             };
@@ -38,7 +38,7 @@ public sealed class BackgroundLoopTests
         await Eventually.CompletesAsync("the work is done again", again.Task);
         await loop.DisposeAsync();
 
-        Assert.Equal("no answer", reasons[0]);
+        Assert.Equal("no response", reasons[0]);
         Assert.Contains(nameof(WorkAsync), reasons[1], StringComparison.Ordinal);
         Assert.Equal(2, reasons.Count);
     }

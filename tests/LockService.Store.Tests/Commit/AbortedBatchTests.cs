@@ -16,16 +16,16 @@ public sealed class AbortedBatchTests
 {
     [Fact]
     public Task Renewal_succeeds_if_the_release_in_its_batch_times_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync("x", new AcquireOptions { Owner = "me" }, default)
             );
 
             LeaseGrant? renewed = await RunInOneBatchAsync(
-                site,
+                cluster,
                 network,
                 instance,
                 () => instance.Locks.ReleaseAsync("x", grant.LeaseId),
@@ -38,15 +38,15 @@ public sealed class AbortedBatchTests
 
     [Fact]
     public Task Creation_succeeds_if_the_deletion_of_its_parent_in_its_batch_times_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
 
             CommitResult created = await RunInOneBatchAsync(
-                site,
+                cluster,
                 network,
                 instance,
                 () => pipelines.CommitAsync(new AtomicWrite("a").Delete("/parent", -1), default),
@@ -58,17 +58,17 @@ public sealed class AbortedBatchTests
 
     [Fact]
     public Task Deletion_succeeds_if_the_creation_of_a_child_in_its_batch_times_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
             AtomicWrite creation = new AtomicWrite("a").Create("/parent/child", default, CreateMode.Persistent);
             AtomicWrite deletion = new AtomicWrite("b").Delete("/parent", -1);
 
             CommitResult deleted = await RunInOneBatchAsync(
-                site,
+                cluster,
                 network,
                 instance,
                 () => pipelines.CommitAsync(creation, default),
@@ -80,7 +80,7 @@ public sealed class AbortedBatchTests
 
     /// <summary>Batches two writes behind a stalled one, and delays the batch's reply past the first write's deadline of 2.5 s.</summary>
     private static async Task<T> RunInOneBatchAsync<T>(
-        VirtualSite site,
+        VirtualCluster cluster,
         VirtualNetwork network,
         Coordination instance,
         Func<Task> first,
@@ -89,9 +89,9 @@ public sealed class AbortedBatchTests
     {
         network.Stall(TimeSpan.FromSeconds(1.5), ProxyDirections.ToClient);
         Task ahead = instance.Get<CommitPipelines>().CommitAsync(new AtomicWrite("ahead").Check("/lockservice", -1), default);
-        await site.PassAsync(TimeSpan.FromSeconds(0.1));
+        await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
         Task timedOut = first();
-        await site.PassAsync(TimeSpan.FromSeconds(1.3));
+        await cluster.PassAsync(TimeSpan.FromSeconds(1.3));
         Task<T> result = second();
         network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(1.3));
 

@@ -105,10 +105,10 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
 
     [Fact]
     public Task Write_unresolved_at_its_deadline_is_reported_as_unknown_and_later_as_committed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             var unclaimed = new TaskCompletionSource<CommitResult>();
@@ -123,15 +123,15 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             Assert.False(unclaimed.Task.IsCompleted);
 
             CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);
-            Assert.Equal((await site.Observer.ExistsAsync("/n"))!.Value.CreatedZxid, result.Zxid);
+            Assert.Equal((await cluster.Observer.ExistsAsync("/n"))!.Value.CreatedZxid, result.Zxid);
         });
 
     [Fact]
     public Task Lost_write_that_was_reported_as_unknown_is_not_resent() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             network.CutBeforeForwarding(RequestKind.Multi);
@@ -140,9 +140,9 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             Task<CommitResult> write = pipelines.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent), default);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
 
-            await site.PassAsync(2 * s_outage);
+            await cluster.PassAsync(2 * s_outage);
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
-            Assert.Null(await site.Observer.ExistsAsync("/a"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/a"));
         });
 
     [Fact]

@@ -18,7 +18,6 @@ namespace LockService.Store.Tests.Commit;
 /// </summary>
 public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     public enum Change
@@ -65,19 +64,19 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
 
                 Task<string>[] calls = [CallAsync(one, change, prepared), CallAsync(two, change, prepared)];
                 await lose(calls[0]);
-                string[] answers = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(calls));
+                string[] responses = await Eventually.CompletesAsync("the calls complete", Task.WhenAll(calls));
 
                 bool sameRequest = IsKeyed(change);
                 if (sameRequest)
                 {
-                    Assert.Equal(answers[0], answers[1]);
+                    Assert.Equal(responses[0], responses[1]);
                 }
                 else
                 {
-                    Assert.NotEqual(answers[0], answers[1]);
+                    Assert.NotEqual(responses[0], responses[1]);
                 }
 
-                await AssertOnceAsync(one, change, answers.Min(StringComparer.Ordinal)!, times: sameRequest ? 1 : 2);
+                await AssertOnceAsync(one, change, responses.Min(StringComparer.Ordinal)!, times: sameRequest ? 1 : 2);
             }
         );
 
@@ -88,10 +87,10 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
 
         Task<string> call = CallAsync(instance, change, prepared);
         await lose(null);
-        string answer = await Eventually.CompletesAsync("the call completes", call);
+        string response = await Eventually.CompletesAsync("the call completes", call);
 
         await instance.Direct.SyncAsync("/");
-        await AssertOnceAsync(instance, change, answer, times: 1);
+        await AssertOnceAsync(instance, change, response, times: 1);
     }
 
     /// <summary>
@@ -100,16 +99,16 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
     /// </summary>
     private static async Task<string[]> PrepareAsync(TestInstance instance, Change change)
     {
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = TestKeys.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = TestKeys.Request("k") }, CancellationToken.None);
         switch (change)
         {
             case Change.Increment or Change.KeyedIncrement:
-                await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 0 }, s_never);
+                await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 0 }, CancellationToken.None);
                 return [];
             case Change.Setting or Change.KeyedSetting or Change.Removal or Change.KeyedRemoval:
-                return [$"{(await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never))!.Version}"];
+                return [$"{(await instance.Counters.SetAsync("c", 1, StateCondition.None, CancellationToken.None))!.Version}"];
             case Change.FirstDelivery or Change.LaterDelivery or Change.KeyedDelivery or Change.Ack:
-                await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
+                await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
                 break;
             default:
                 return [];
@@ -127,7 +126,7 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
         }
 
         TimeSpan lease = change == Change.LaterDelivery ? TimeSpan.FromMilliseconds(500) : s_lease;
-        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, s_never);
+        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, CancellationToken.None);
         if (change == Change.LaterDelivery)
         {
             await Eventually.TrueAsync("the leases have ended", async () => await instance.Queue.CountAsync(QueueFolder.Returned) == 2);
@@ -142,34 +141,41 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
         switch (change)
         {
             case Change.FirstIncrement or Change.Increment or Change.KeyedIncrement:
-                return $"{(await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never)).Value}";
+                return $"{(await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, CancellationToken.None)).Value}";
             case Change.Setting or Change.KeyedSetting:
                 // If the set were executed twice, its precondition would fail the second time.
-                return await instance.Counters.SetAsync("c", 2, Unchanged(prepared), key, s_never) is { } set
+                return await instance.Counters.SetAsync("c", 2, Unchanged(prepared), key, CancellationToken.None) is { } set
                     ? $"2 at {set.Version}"
                     : "refused";
             case Change.Removal or Change.KeyedRemoval:
-                return await instance.Counters.RemoveAsync("c", Unchanged(prepared), key, s_never) == RemoveResult.Removed
+                return await instance.Counters.RemoveAsync("c", Unchanged(prepared), key, CancellationToken.None) == RemoveResult.Removed
                     ? "done"
                     : "refused";
             case Change.Enqueue or Change.KeyedEnqueue:
-                return string.Join(',', await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), key, s_never));
+                return string.Join(',', await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), key, CancellationToken.None));
             case Change.FirstDelivery or Change.LaterDelivery or Change.KeyedDelivery:
-                IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, key, s_never);
+                IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
+                    "q",
+                    1,
+                    TimeSpan.Zero,
+                    s_lease,
+                    key,
+                    CancellationToken.None
+                );
                 LeasedMessage only = Assert.Single(messages);
                 Assert.Equal(change == Change.LaterDelivery ? 2 : 1, only.DeliveryCount);
                 return only.LeaseId;
             default:
-                return $"lost {string.Join(',', await instance.Queues.AckAsync("q", prepared, s_never))}";
+                return $"lost {string.Join(',', await instance.Queues.AckAsync("q", prepared, CancellationToken.None))}";
         }
     }
 
-    private static async Task AssertOnceAsync(TestInstance instance, Change change, string answer, int times)
+    private static async Task AssertOnceAsync(TestInstance instance, Change change, string response, int times)
     {
         switch (change)
         {
             case Change.FirstIncrement or Change.Increment or Change.KeyedIncrement:
-                Assert.Equal("1", answer);
+                Assert.Equal("1", response);
                 Assert.Equal($"{times}", await instance.TextAsync("/lockservice/counters/c"));
                 break;
             case Change.Setting or Change.KeyedSetting or Change.Removal or Change.KeyedRemoval:
@@ -177,7 +183,7 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
                 bool isSet = change is Change.Setting or Change.KeyedSetting;
                 Assert.Equal(1, counter.Stat.Version);
                 Assert.Equal(isSet ? "2" : "", System.Text.Encoding.ASCII.GetString(counter.Data.Span));
-                Assert.Equal(isSet ? $"2 at {counter.Stat.ModifiedZxid}" : "done", answer);
+                Assert.Equal(isSet ? $"2 at {counter.Stat.ModifiedZxid}" : "done", response);
                 break;
             case Change.Enqueue or Change.KeyedEnqueue:
                 Assert.Equal(2 * times, await instance.Queue.CountAsync(QueueFolder.Messages));
@@ -187,7 +193,7 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
                 Assert.Equal(change == Change.LaterDelivery ? 2 - times : 0, await AvailableAsync(instance));
                 break;
             default:
-                Assert.Equal("lost ", answer);
+                Assert.Equal("lost ", response);
                 Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Messages));
                 Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Deliveries));
                 break;

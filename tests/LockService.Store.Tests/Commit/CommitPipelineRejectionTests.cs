@@ -82,9 +82,9 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
                     )
                 ),
         ];
-        Task<CommitResult>[] answers = [.. units.Select(write => instance.CommitAsync(write.Unit))];
+        Task<CommitResult>[] responses = [.. units.Select(write => instance.CommitAsync(write.Unit))];
         instance.Proxy.Resume();
-        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(answers), s_soon);
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(responses), s_soon);
         await first;
 
         Assert.Equal(units.Select(write => (write.Error, write.FailedIndex)), results.Select(result => (result.Error, result.FailedIndex)));

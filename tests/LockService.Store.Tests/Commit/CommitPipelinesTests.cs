@@ -128,25 +128,25 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
 
     [Fact]
     public Task Write_whose_deadline_has_passed_is_not_sent() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            CommitPipelines pipelines = site.Start().Get<CommitPipelines>();
+            CommitPipelines pipelines = cluster.Start().Get<CommitPipelines>();
             Deadline deadline = pipelines.NewDeadline();
-            await site.PassAsync(deadline.Remaining(site.Clock));
+            await cluster.PassAsync(deadline.Remaining(cluster.Clock));
             AtomicWrite write = new AtomicWrite("/late").Create("/late", default, CreateMode.Persistent);
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));
 
-            Assert.Null(await site.Observer.ExistsAsync("/late"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/late"));
         });
 
     [Fact]
     public Task Timeout_without_a_conflict_names_a_slow_ZooKeeper_as_a_possible_cause() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            CommitPipelines pipelines = site.Start().Get<CommitPipelines>();
+            CommitPipelines pipelines = cluster.Start().Get<CommitPipelines>();
             Deadline deadline = pipelines.NewDeadline();
-            await site.PassAsync(deadline.Remaining(site.Clock));
+            await cluster.PassAsync(deadline.Remaining(cluster.Clock));
             AtomicWrite write = new AtomicWrite("/late").Create("/late", default, CreateMode.Persistent);
 
             var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));

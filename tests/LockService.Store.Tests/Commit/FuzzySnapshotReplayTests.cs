@@ -31,10 +31,10 @@ public sealed class FuzzySnapshotReplayTests
     [InlineData("plain")]
     [InlineData("bridged/x")]
     public Task Leases_delays_and_bindings_of_a_reused_lock_survive_a_replay(string name) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            IEnumerable<LoggedTransaction> transactions = site.RecordTransactions();
-            Coordination instance = site.Start(WithBridge);
+            IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
+            Coordination instance = cluster.Start(WithBridge);
             for (int round = 0; round < 2; round++)
             {
                 LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_short, default));
@@ -42,7 +42,7 @@ public sealed class FuzzySnapshotReplayTests
                 Assert.NotNull(await instance.Configuration.PutAsync("bound", value, StateCondition.None, null));
 
                 // The lease and its lock delay expire, which deletes the lock's znode.
-                await site.PassAsync(TimeSpan.FromMinutes(2));
+                await cluster.PassAsync(TimeSpan.FromMinutes(2));
             }
 
             Assert.Empty(ReplayChecker.Check(transactions).Violations);
@@ -50,32 +50,32 @@ public sealed class FuzzySnapshotReplayTests
 
     [Fact]
     public Task Sequential_contender_of_a_bridged_lock_is_created_again_in_a_second_transaction() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            IEnumerable<LoggedTransaction> transactions = site.RecordTransactions();
-            await TestInstances.GrantedAsync(site.Start(WithBridge).Locks.AcquireAsync("bridged/x", s_short, default));
+            IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
+            await TestInstances.GrantedAsync(cluster.Start(WithBridge).Locks.AcquireAsync("bridged/x", s_short, default));
 
             const string Directory = "/native/bridged%2Fx";
-            string contender = Assert.Single((await site.Observer.GetChildrenAsync(Directory))!.Names);
+            string contender = Assert.Single((await cluster.Observer.GetChildrenAsync(Directory))!.Names);
             long entered = transactions
                 .First(log => log.Changes.Any(change => change.Path.EndsWith("/.bridged%2Fx", StringComparison.Ordinal)))
                 .Zxid;
-            Assert.InRange((await site.Observer.ExistsAsync($"{Directory}/{contender}"))!.Value.CreatedZxid, entered + 1, long.MaxValue);
+            Assert.InRange((await cluster.Observer.ExistsAsync($"{Directory}/{contender}"))!.Value.CreatedZxid, entered + 1, long.MaxValue);
         });
 
     [Fact]
     public Task Usage_samples_in_a_recreated_directory_survive_a_replay() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            IEnumerable<LoggedTransaction> transactions = site.RecordTransactions();
-            await using Coordination instance = site.StartWithoutSweeps();
+            IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             var samples = new UsageSamples(instance.Get<StoreReader>(), "/lockservice");
             for (int round = 0; round < 2; round++)
             {
                 await instance.Counters.SetAsync("c", round, StateCondition.None, default);
                 await samples.SweepAsync(default);
                 const string Counter = "/lockservice/counters/c";
-                var sample = new UsageSample(Counter, (await site.Observer.ExistsAsync(Counter))!.Value.ModifiedZxid, IsData: true);
+                var sample = new UsageSample(Counter, (await cluster.Observer.ExistsAsync(Counter))!.Value.ModifiedZxid, IsData: true);
                 Assert.Equal(1, await samples.AddAsync(samples.DirectoryOf("account", "bytes"), [($"sample-{round}", sample)]));
             }
 

@@ -19,7 +19,6 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
 {
     private const string Directory = "/lockservice/locks/report";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
     private TestInstances _instances = null!;
@@ -36,21 +35,21 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     {
         LockRecipe granting = _instances.Start().Locks;
         LockRecipe renewing = byTheGrantingInstance ? granting : _instances.Start().Locks;
-        LeaseGrant grant = await TestInstances.GrantedAsync(granting.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(granting.AcquireAsync("report", s_try, CancellationToken.None));
         string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
         await AllowAsync(holder, left);
 
-        await IsUnavailableAsync(renewing.RenewAsync("report", grant.LeaseId, null, s_never));
+        await IsUnavailableAsync(renewing.RenewAsync("report", grant.LeaseId, null, CancellationToken.None));
 
         await AllowAsync(holder, Permissions.All);
-        Assert.Equal(grant.FencingToken, (await renewing.RenewAsync("report", grant.LeaseId, null, s_never))?.FencingToken);
+        Assert.Equal(grant.FencingToken, (await renewing.RenewAsync("report", grant.LeaseId, null, CancellationToken.None))?.FencingToken);
     }
 
     [Fact]
     public async Task Release_denied_by_an_ACL_is_not_reported_as_a_lost_lease()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, CancellationToken.None));
         await AllowAsync(Directory, Permissions.Read | Permissions.Create);
 
         await IsUnavailableAsync(locks.ReleaseAsync("report", grant.LeaseId));
@@ -63,16 +62,18 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Retried_acquire_whose_lease_is_unreadable_is_not_reported_as_ended()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(
+            locks.AcquireAsync("report", s_try with { Key = Key("k") }, CancellationToken.None)
+        );
         string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
         await AllowAsync(holder, Permissions.None);
 
-        await IsUnavailableAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, CancellationToken.None));
 
         await AllowAsync(holder, Permissions.All);
         Assert.Equal(
             grant.LeaseId,
-            (await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never))).LeaseId
+            (await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, CancellationToken.None))).LeaseId
         );
     }
 
@@ -80,15 +81,15 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Unreadable_lock_is_reported_as_unavailable_instead_of_free_or_held()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, CancellationToken.None));
         await AllowAsync(Directory, Permissions.Create | Permissions.Delete);
 
-        await IsUnavailableAsync(locks.GetAsync("report", s_never));
-        await IsUnavailableAsync(locks.AcquireAsync("report", s_try, s_never));
-        await IsUnavailableAsync(locks.AcquireAsync("report", s_wait, s_never));
+        await IsUnavailableAsync(locks.GetAsync("report", CancellationToken.None));
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_try, CancellationToken.None));
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_wait, CancellationToken.None));
 
         await AllowAsync(Directory, Permissions.All);
-        Assert.Equal(grant.FencingToken, Assert.Single((await locks.GetAsync("report", s_never)).Holders).FencingToken);
+        Assert.Equal(grant.FencingToken, Assert.Single((await locks.GetAsync("report", CancellationToken.None)).Holders).FencingToken);
         await _instances.QueueIsAsync("report", 1);
     }
 
@@ -101,8 +102,8 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Keyed_write_whose_record_is_denied_fails_at_once_and_is_not_applied(string verb)
     {
         Coordination instance = _instances.Start();
-        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, s_never));
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, s_never);
+        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, CancellationToken.None));
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, CancellationToken.None);
         KeyedRequest key = Key("k", scope: verb);
         string shard = $"/lockservice/idempotency/{key.Shard}";
         if (await _instances.Observer.ExistsAsync(shard) is null)
@@ -114,15 +115,15 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
         await IsUnavailableAsync(
             verb switch
             {
-                "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, s_never),
-                "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, s_never),
-                "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never),
-                "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, s_never),
-                _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, s_never),
+                "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, CancellationToken.None),
+                "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, CancellationToken.None),
+                "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, CancellationToken.None),
+                "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, CancellationToken.None),
+                _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, CancellationToken.None),
             }
         );
 
-        Assert.Equal(1, (await instance.Counters.GetAsync("c", s_never))!.Value);
+        Assert.Equal(1, (await instance.Counters.GetAsync("c", CancellationToken.None))!.Value);
         await _instances.QueueIsAsync("report", 1);
         await _instances.QueueIsAsync("free", 0);
     }
@@ -131,15 +132,15 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     public async Task Counter_denied_by_an_ACL_is_reported_as_unavailable_and_left_unchanged()
     {
         CounterRecipe counters = _instances.Start().Counters;
-        await counters.IncrementAsync("c", new IncrementOptions(), s_never);
+        await counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None);
 
         await AllowAsync("/lockservice/counters/c", Permissions.None);
-        await IsUnavailableAsync(counters.GetAsync("c", s_never));
-        await IsUnavailableAsync(counters.IncrementAsync("c", new IncrementOptions(), s_never));
-        await IsUnavailableAsync(counters.RemoveAsync("c", StateCondition.None, s_never));
+        await IsUnavailableAsync(counters.GetAsync("c", CancellationToken.None));
+        await IsUnavailableAsync(counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None));
+        await IsUnavailableAsync(counters.RemoveAsync("c", StateCondition.None, CancellationToken.None));
 
         await AllowAsync("/lockservice/counters/c", Permissions.All);
-        Assert.Equal(1, (await counters.GetAsync("c", s_never))!.Value);
+        Assert.Equal(1, (await counters.GetAsync("c", CancellationToken.None))!.Value);
     }
 
     private static KeyedRequest Key(string key, string scope = "l") => TestKeys.Request(key, scope: scope);

@@ -14,24 +14,24 @@ public sealed class SequenceZnodeSweepTests
 
     [Fact]
     public Task Sequence_znode_of_a_crashed_instance_is_deleted_once_it_is_unchanged_for_the_retention() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const string Markers = "/lockservice/commit";
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await IncrementAsync(instance, "k");
-            await site.PassAsync(s_moment);
-            await site.Observer.CreateAsync("/lockservice/instances/zzalive");
+            await cluster.PassAsync(s_moment);
+            await cluster.Observer.CreateAsync("/lockservice/instances/zzalive");
             foreach (string name in (string[])["zzalive-0.0", "crashed-0.3", "disconnected-0.0"])
             {
-                await site.Observer.CreateAsync($"{Markers}/{name}");
+                await cluster.Observer.CreateAsync($"{Markers}/{name}");
             }
 
-            await site.PassAsync(s_retention - s_moment);
-            Assert.NotNull(await site.Observer.ExistsAsync($"{Markers}/crashed-0.3"));
-            await site.Observer.SetDataAsync($"{Markers}/disconnected-0.0", default, -1);
-            await site.PassAsync(s_retention - s_moment);
+            await cluster.PassAsync(s_retention - s_moment);
+            Assert.NotNull(await cluster.Observer.ExistsAsync($"{Markers}/crashed-0.3"));
+            await cluster.Observer.SetDataAsync($"{Markers}/disconnected-0.0", default, -1);
+            await cluster.PassAsync(s_retention - s_moment);
 
-            IEnumerable<string> left = (await site.Observer.GetChildrenAsync(Markers))!.Names;
+            IEnumerable<string> left = (await cluster.Observer.GetChildrenAsync(Markers))!.Names;
             Assert.Equal(
                 ["disconnected-0.0", "zzalive-0.0"],
                 left.Where(name => !name.StartsWith(instance.InstanceId, StringComparison.Ordinal)).Order()

@@ -19,9 +19,9 @@ public sealed class DocumentWriterTests
     /// <summary>The first write that ends a lease with a bound key always fails, because the writer does not yet know of the key.</summary>
     [Fact]
     public Task Steady_releases_of_leases_with_bound_keys_do_not_starve_each_other() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
+            Coordination instance = cluster.StartDistant(1, latencyMs: 4)[0];
             var shared = new AcquireOptions { Owner = "me", Mode = LockMode.Shared };
             var leaseIds = new List<string>();
             for (int i = 0; i < 120; i++)
@@ -36,24 +36,24 @@ public sealed class DocumentWriterTests
             foreach (string leaseId in leaseIds)
             {
                 releases.Add(TimeReleaseAsync(leaseId));
-                await site.PassAsync(TimeSpan.FromMilliseconds(25));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(25));
             }
 
             Assert.InRange((await Task.WhenAll(releases)).Max(), TimeSpan.Zero, TimeSpan.FromMilliseconds(250));
 
             async Task<TimeSpan> TimeReleaseAsync(string leaseId)
             {
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 Assert.True(await instance.Locks.ReleaseAsync("l", leaseId));
-                return site.Now - began;
+                return cluster.Now - began;
             }
         });
 
     [Fact]
     public Task Expiry_of_a_lease_with_a_bound_key_requests_no_turn() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
+            Coordination instance = cluster.StartDistant(1, latencyMs: 4)[0];
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
             var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
@@ -62,16 +62,16 @@ public sealed class DocumentWriterTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options with { Wait = TimeSpan.FromMinutes(1) }, default));
 
             // The first request for a turn creates this directory.
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/turns"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/turns"));
         });
 
     [Fact]
     public Task New_change_does_not_time_out_with_a_retry_whose_deadline_is_near() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination slow = site.Start(network: network);
-            Coordination other = site.Start();
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination slow = cluster.Start(network: network);
+            Coordination other = cluster.Start();
             for (int i = 0; i < 3; i++)
             {
                 await IncrementAsync(slow);
@@ -81,7 +81,7 @@ public sealed class DocumentWriterTests
             // The conflict is reported 50 ms before the deadline, and the reply to the retry takes 200 ms.
             network.Stall(TimeSpan.FromMilliseconds(2_450), ProxyDirections.ToClient);
             Task old = IncrementAsync(slow);
-            await site.PassAsync(TimeSpan.FromMilliseconds(2_440));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(2_440));
             network.Latency = TimeSpan.FromMilliseconds(100);
             Task<IncrementResult> recent = IncrementAsync(slow);
 
@@ -92,12 +92,12 @@ public sealed class DocumentWriterTests
     /// <summary>A turn lasts at most 250 ms, so here each turn has timed out when its read returns.</summary>
     [Fact]
     public Task Change_is_rejected_in_time_if_a_read_takes_longer_than_a_turn() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             TimeSpan latency = TimeSpan.FromMilliseconds(130);
-            VirtualNetwork network = site.NewNetwork();
-            Coordination slow = site.Start(network: network);
-            Coordination other = site.Start();
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination slow = cluster.Start(network: network);
+            Coordination other = cluster.Start();
             await IncrementAsync(slow);
             await IncrementAsync(other);
             await IncrementAsync(slow);
@@ -107,7 +107,7 @@ public sealed class DocumentWriterTests
             Task<IncrementResult> bounded = IncrementAsync(slow, max: 8);
             for (int i = 0; i < 4; i++)
             {
-                await site.PassAsync(latency);
+                await cluster.PassAsync(latency);
                 await IncrementAsync(other);
             }
 

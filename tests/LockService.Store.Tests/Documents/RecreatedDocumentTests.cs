@@ -25,21 +25,26 @@ public sealed class RecreatedDocumentTests
     [InlineData(true)]
     [InlineData(false)]
     public Task Increment_after_a_freeze_counts_from_the_recreated_counter(bool losesSession) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination sweeping = site.Start();
-            VirtualNetwork network = site.NewNetwork();
-            var clock = new FaultyClock(site.Clock);
-            await using var frozen = new Coordination(site.Options(network), clock, NullLoggerFactory.Instance, runsBackgroundTasks: false);
+            Coordination sweeping = cluster.Start();
+            VirtualNetwork network = cluster.NewNetwork();
+            var clock = new FaultyClock(cluster.Clock);
+            await using var frozen = new Coordination(
+                cluster.Options(network),
+                clock,
+                NullLoggerFactory.Instance,
+                runsBackgroundTasks: false
+            );
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
             clock.Suspend();
             network.Stall(losesSession ? s_untilSwept : TimeSpan.Zero);
             await sweeping.Counters.RemoveAsync("c", StateCondition.None, default);
-            await site.PassAsync(s_untilSwept);
-            Assert.Null(await site.Observer.ExistsAsync(Path));
+            await cluster.PassAsync(s_untilSwept);
+            Assert.Null(await cluster.Observer.ExistsAsync(Path));
             await sweeping.Counters.SetAsync("c", 1000, StateCondition.None, default);
-            await site.PassAsync(TimeSpan.FromSeconds(10));
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
             clock.Resume();
 
             Assert.Equal(1001, (await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default)).Value);
@@ -49,11 +54,11 @@ public sealed class RecreatedDocumentTests
     [InlineData(true)]
     [InlineData(false)]
     public Task Version_from_an_expired_session_is_not_used_in_the_next(bool isWriteQueued) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            var clock = new FaultyClock(site.Clock);
-            CoordinationOptions options = site.Options(network) with { SessionTimeout = TimeSpan.FromSeconds(4) };
+            VirtualNetwork network = cluster.NewNetwork();
+            var clock = new FaultyClock(cluster.Clock);
+            CoordinationOptions options = cluster.Options(network) with { SessionTimeout = TimeSpan.FromSeconds(4) };
             await using var frozen = new Coordination(options, clock, NullLoggerFactory.Instance, runsBackgroundTasks: false);
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
@@ -63,9 +68,9 @@ public sealed class RecreatedDocumentTests
             Task<IncrementResult>? queued = isWriteQueued ? frozen.Counters.IncrementAsync("c", new IncrementOptions(), default) : null;
 
             // An operator replaces the znode, which bypasses the directory's version.
-            await site.Observer.DeleteAsync(Path);
-            await site.Observer.CreateAsync(Path, "1000"u8.ToArray(), CreateMode.Persistent);
-            await site.PassAsync(TimeSpan.FromMinutes(1));
+            await cluster.Observer.DeleteAsync(Path);
+            await cluster.Observer.CreateAsync(Path, "1000"u8.ToArray(), CreateMode.Persistent);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
             clock.Resume();
 
             Assert.Equal(1001, (await (queued ?? frozen.Counters.IncrementAsync("c", new IncrementOptions(), default))).Value);
@@ -73,25 +78,25 @@ public sealed class RecreatedDocumentTests
 
     [Fact]
     public Task Frozen_sweep_does_not_delete_a_counter_that_was_recreated_with_the_version_of_its_tombstone() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination sweeping = site.Start();
-            await using Coordination frozen = site.StartWithoutSweeps();
+            Coordination sweeping = cluster.Start();
+            await using Coordination frozen = cluster.StartWithoutSweeps();
             await sweeping.Counters.SetAsync("c", 1, StateCondition.None, default);
             await sweeping.Counters.RemoveAsync("c", StateCondition.None, default);
             DocumentDeletion deletion = await DocumentDeletion.BeginAsync(
                 "/lockservice/counters",
                 frozen.Get<StoreReader>(),
                 frozen.Get<CommitPipelines>(),
-                site.Clock,
+                cluster.Clock,
                 default
             );
-            int tombstoneVersion = (await site.Observer.ExistsAsync(Path))!.Value.Version;
+            int tombstoneVersion = (await cluster.Observer.ExistsAsync(Path))!.Value.Version;
 
-            await site.PassAsync(s_untilSwept);
+            await cluster.PassAsync(s_untilSwept);
             await sweeping.Counters.SetAsync("c", 999, StateCondition.None, default);
             await sweeping.Counters.IncrementAsync("c", new IncrementOptions(), default);
-            Assert.Equal(tombstoneVersion, (await site.Observer.ExistsAsync(Path))!.Value.Version);
+            Assert.Equal(tombstoneVersion, (await cluster.Observer.ExistsAsync(Path))!.Value.Version);
             await deletion.DeleteAsync([(Path, tombstoneVersion)], default);
 
             Assert.Equal(1000, (await sweeping.Counters.GetAsync("c", default))?.Value);

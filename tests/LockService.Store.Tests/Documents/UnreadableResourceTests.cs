@@ -34,11 +34,11 @@ public sealed class UnreadableResourceTests
     [InlineData("rate-limits", "1\nb 1 1 0 5 0 5 0 0 0")]
     [InlineData("queues", "garbage")]
     public Task Unreadable_resource_is_listed_with_its_error_logged_and_removable(string kind, string data) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(site.Options(), site.Clock, log.NewFactory());
-            string path = await StoreAsync(site, instance, kind, data);
+            await using var instance = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            string path = await StoreAsync(cluster, instance, kind, data);
 
             UnreadableResource listed = Assert.Single(await ListUnreadableAsync(instance, kind));
 
@@ -53,12 +53,12 @@ public sealed class UnreadableResourceTests
 
     [Fact]
     public Task Unconditional_set_replaces_unreadable_data_and_a_conditional_one_does_not() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             foreach (string kind in (string[])["counters", "config"])
             {
-                await StoreAsync(site, instance, kind, "garbage");
+                await StoreAsync(cluster, instance, kind, "garbage");
             }
 
             await Assert.ThrowsAsync<WrongKindException>(() =>
@@ -77,37 +77,37 @@ public sealed class UnreadableResourceTests
 
     [Fact]
     public Task Unreadable_value_of_the_once_recipe_is_logged_by_the_sweep_and_can_be_removed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(site.Options(), site.Clock, log.NewFactory());
-            string path = await StoreAsync(site, instance, "once-values", "garbage");
+            await using var instance = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            string path = await StoreAsync(cluster, instance, "once-values", "garbage");
 
             await instance.Get<Sweeps>().RunAsync(default);
             await instance.Once.RemoveAsync("bad", s_force, default);
 
             Assert.Single(log.GetSnapshot(), line => line.Message.Contains(path, StringComparison.Ordinal));
-            Assert.True((await site.Observer.GetDataAsync(path))!.Data.IsEmpty);
+            Assert.True((await cluster.Observer.GetDataAsync(path))!.Data.IsEmpty);
         });
 
     /// <summary>
     /// Creates a resource named "bad" of the given kind, overwrites its data, and returns the path of the overwritten znode.
     /// </summary>
-    private static async Task<string> StoreAsync(VirtualSite site, Coordination instance, string kind, string data)
+    private static async Task<string> StoreAsync(VirtualCluster cluster, Coordination instance, string kind, string data)
     {
         await instance.Get<SessionManager>().ConnectedAsync(default);
         string path = $"/lockservice/{kind}/bad";
         if (kind == "queues")
         {
             await instance.Queues.SetAsync("bad", new QueueSettings(), StateCondition.None, null, default);
-            path = (await new QueueNodes(site.Observer, "bad").TreeAsync())!.Value.Tail;
+            path = (await new QueueNodes(cluster.Observer, "bad").TreeAsync())!.Value.Tail;
         }
 
-        await NodeTree.EnsureAsync(site.Observer, path, default, default);
-        await site.Observer.SetDataAsync(path, Encoding.ASCII.GetBytes(data), -1);
+        await NodeTree.EnsureAsync(cluster.Observer, path, default, default);
+        await cluster.Observer.SetDataAsync(path, Encoding.ASCII.GetBytes(data), -1);
         if (kind == "locks")
         {
-            await site.Observer.CreateAsync($"{path}/lease");
+            await cluster.Observer.CreateAsync($"{path}/lease");
         }
 
         return path;

@@ -12,10 +12,10 @@ public sealed class FeedRegistryTests
 {
     [Fact]
     public Task Long_polls_on_counters_elections_and_groups_are_limited_by_MaxWaiters() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int allowed = 1_100;
-            Coordination instance = site.Start(options => options with { MaxWaiters = allowed });
+            Coordination instance = cluster.Start(options => options with { MaxWaiters = allowed });
             TimeSpan wait = TimeSpan.FromMinutes(1);
 
             foreach (
@@ -28,7 +28,7 @@ public sealed class FeedRegistryTests
             )
             {
                 Task[] waiting = [.. Enumerable.Range(0, allowed).Select(_ => waitAsync())];
-                await site.PassAsync(TimeSpan.FromSeconds(1));
+                await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
                 await Assert.ThrowsAsync<TooManyWaitersException>(waitAsync);
                 await Task.WhenAll(waiting);

@@ -26,9 +26,9 @@ public sealed class SubscriptionTests
 
     [Fact]
     public Task Election_stream_ends_with_the_value_that_the_leader_proclaimed_last() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(site);
+            (Coordination far, Coordination near) = Start(cluster);
             var campaign = new CampaignOptions
             {
                 Candidate = "ann",
@@ -40,12 +40,12 @@ public sealed class SubscriptionTests
                 .Leadership.LeaseId;
 
             await AtEveryOffsetAsync(
-                site,
+                cluster,
                 () => far.Elections.ListenAsync("e", null, default),
                 async () =>
                 {
                     await near.Elections.ProclaimAsync("e", lease, "0"u8.ToArray(), null, default);
-                    await site.PassAsync(s_brief);
+                    await cluster.PassAsync(s_brief);
                     await near.Elections.ProclaimAsync("e", lease, "1"u8.ToArray(), null, default);
                 },
                 events => Assert.Equal("1", Encoding.UTF8.GetString((events[^1].State?.Leader!.Value ?? events[^1].Value).Span))
@@ -54,17 +54,17 @@ public sealed class SubscriptionTests
 
     [Fact]
     public Task Group_stream_reports_a_join_in_the_snapshot_or_as_an_event_but_not_both() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(site);
+            (Coordination far, Coordination near) = Start(cluster);
 
             await AtEveryOffsetAsync(
-                site,
+                cluster,
                 () => far.Groups.ListenAsync("g", null, default),
                 async () =>
                 {
                     MemberLease lease = (await near.Groups.JoinAsync("g", new JoinOptions { Member = "ann" }, default))!;
-                    await site.PassAsync(20 * s_brief);
+                    await cluster.PassAsync(20 * s_brief);
                     await near.Groups.LeaveAsync("g", lease.LeaseId);
                 },
                 events => Assert.Single(events, change => change is { Type: GroupEventType.Joined } or { State.Members: [_] })
@@ -73,12 +73,12 @@ public sealed class SubscriptionTests
 
     [Fact]
     public Task Configuration_stream_does_not_keep_a_key_that_was_set_and_removed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(site);
+            (Coordination far, Coordination near) = Start(cluster);
 
             await AtEveryOffsetAsync(
-                site,
+                cluster,
                 () => far.Configuration.ListenAsync("", _ => true, null, default),
                 async () =>
                 {
@@ -88,7 +88,7 @@ public sealed class SubscriptionTests
                         StateCondition.None,
                         null
                     );
-                    await site.PassAsync(s_brief);
+                    await cluster.PassAsync(s_brief);
                     await near.Configuration.RemoveAsync("k", StateCondition.None, null);
                 },
                 events => Assert.True(events[^1] is { Type: ConfigEventType.Removed } or { All: [] }, events[^1].ToString())
@@ -97,9 +97,9 @@ public sealed class SubscriptionTests
 
     [Fact]
     public Task Stream_of_a_lease_ends_even_if_the_feed_never_read_the_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(site);
+            (Coordination far, Coordination near) = Start(cluster);
             using Subscription<LeaseEvent> earlier = await far.Locks.ListenAsync("l", null, default);
             int streams = 0;
             for (int heldMs = 0; heldMs < 6 * LatencyMs; heldMs += LatencyMs / 4)
@@ -108,27 +108,28 @@ public sealed class SubscriptionTests
                     near.Locks.AcquireAsync("l", new AcquireOptions { Owner = "ann" }, default)
                 );
                 Task<Subscription<LeaseEvent>?> subscribing = far.Locks.ListenToLeaseAsync(held.LeaseId, default);
-                await site.PassAsync(TimeSpan.FromMilliseconds(heldMs));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(heldMs));
                 await near.Locks.ReleaseAsync("l", held.LeaseId);
 
                 using Subscription<LeaseEvent>? stream = await subscribing;
                 if (stream is not null)
                 {
                     streams++;
-                    await ReadUntilQuietAsync(site, stream);
+                    await ReadUntilQuietAsync(cluster, stream);
                     Assert.True(stream.IsOver, $"The stream of a lease that was held for {heldMs} ms has not ended.");
                 }
 
-                await site.PassAsync(s_quiet);
+                await cluster.PassAsync(s_quiet);
             }
 
             Assert.NotEqual(0, streams);
         });
 
-    private static (Coordination Far, Coordination Near) Start(VirtualSite site) => (site.StartDistant(1, LatencyMs)[0], site.Start());
+    private static (Coordination Far, Coordination Near) Start(VirtualCluster cluster) =>
+        (cluster.StartDistant(1, LatencyMs)[0], cluster.Start());
 
     private static async Task AtEveryOffsetAsync<TEvent>(
-        VirtualSite site,
+        VirtualCluster cluster,
         Func<Task<Subscription<TEvent>>> subscribe,
         Func<Task> changeAndRestore,
         Action<List<TEvent>> assert
@@ -136,24 +137,24 @@ public sealed class SubscriptionTests
         where TEvent : CoordinationEvent
     {
         await changeAndRestore();
-        await site.PassAsync(s_quiet);
+        await cluster.PassAsync(s_quiet);
         using Subscription<TEvent> earlier = await subscribe();
         for (int offsetMs = 0; offsetMs < 6 * LatencyMs; offsetMs += LatencyMs / 4)
         {
             using Subscription<TEvent> stream = await subscribe();
-            Task<List<TEvent>> reading = ReadUntilQuietAsync(site, stream);
-            await site.PassAsync(TimeSpan.FromMilliseconds(offsetMs));
+            Task<List<TEvent>> reading = ReadUntilQuietAsync(cluster, stream);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(offsetMs));
             await changeAndRestore();
 
             assert(await reading);
         }
     }
 
-    private static async Task<List<TEvent>> ReadUntilQuietAsync<TEvent>(VirtualSite site, Subscription<TEvent> stream)
+    private static async Task<List<TEvent>> ReadUntilQuietAsync<TEvent>(VirtualCluster cluster, Subscription<TEvent> stream)
         where TEvent : CoordinationEvent
     {
         List<TEvent> events = [];
-        for (TimeSpan end = site.Now + s_quiet; site.Now < end && !stream.IsOver; )
+        for (TimeSpan end = cluster.Now + s_quiet; cluster.Now < end && !stream.IsOver; )
         {
             events.AddRange(await stream.ReadAsync(s_brief, default));
         }

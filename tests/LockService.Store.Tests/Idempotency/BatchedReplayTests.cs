@@ -21,9 +21,9 @@ public sealed class BatchedReplayTests
 
     [Fact]
     public Task Retry_of_an_applied_enqueue_does_not_take_the_capacity_of_a_new_enqueue() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, latencyMs: 2);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 2);
             await instances[0].Queues.SetAsync("q", new QueueSettings { MaxLength = 3 }, StateCondition.None, null, default);
             await instances[0].Queues.EnqueueAsync("q", s_message, Key("applied"), default);
             await instances[1].Counters.IncrementAsync("c", new IncrementOptions { Key = Key("warm-up") }, default);
@@ -46,10 +46,10 @@ public sealed class BatchedReplayTests
     [InlineData("dequeue", 151)]
     [InlineData("acquire", 0)]
     public Task Burst_of_retries_at_another_instance_does_not_hold_up_a_new_request(string call, int messages) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int retries = 150;
-            Coordination[] instances = site.StartDistant(2, latencyMs: 4);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 4);
             await instances[1].Counters.IncrementAsync("c", new IncrementOptions { Key = Key("warm-up") }, default);
             await Task.WhenAll(Enumerable.Range(0, messages).Select(_ => instances[0].Queues.EnqueueAsync("q", s_message, null, default)));
             await Task.WhenAll(Enumerable.Range(0, retries).Select(i => CallAsync(instances[0], Key($"key-{i}"))));
@@ -57,10 +57,10 @@ public sealed class BatchedReplayTests
             KeyedRequest[] keys = [.. Enumerable.Range(0, retries).Select(i => Key($"key-{i}"))];
             Task burst = Task.WhenAll(keys.Select(key => CallAsync(instances[1], key)));
             KeyedRequest fresh = Key("new");
-            TimeSpan began = site.Now;
+            TimeSpan began = cluster.Now;
             await CallAsync(instances[1], fresh);
 
-            Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
+            Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
             await burst;
             Assert.All(keys, key => Assert.True(key.Replayed));
             Assert.False(fresh.Replayed);
@@ -86,10 +86,10 @@ public sealed class BatchedReplayTests
 
     [Fact]
     public Task Cancelled_wait_is_replayed_even_if_its_own_commit_is_reported_afterwards() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await site.Start().Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, default);
-            IdempotentRequests requests = site.Start().Get<IdempotentRequests>();
+            await cluster.Start().Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, default);
+            IdempotentRequests requests = cluster.Start().Get<IdempotentRequests>();
 
             string? result = await requests.RunAsync(
                 Key("k").AsSingleWrite(),

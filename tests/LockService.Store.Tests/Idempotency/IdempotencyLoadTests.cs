@@ -13,8 +13,6 @@ namespace LockService.Store.Tests.Idempotency;
 /// </summary>
 public sealed class IdempotencyLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Fact]
     public Task Counter_is_incremented_once_per_idempotency_key_despite_duplicates_and_faults() =>
         IncrementAsync(keys: 500, keysPerFault: 50);
@@ -42,11 +40,11 @@ public sealed class IdempotencyLoadTests(ZooKeeperFixture zookeeper, ITestOutput
                 {
                     for (int key; (key = Interlocked.Increment(ref next)) < keys; )
                     {
-                        IncrementResult[] answers = await Task.WhenAll(
+                        IncrementResult[] responses = await Task.WhenAll(
                             Enumerable.Range(0, sendings[key]).Select(i => SendAsync(instances[(worker + i) % 2], key))
                         );
-                        Assert.Single(answers.Distinct());
-                        values[key] = answers[0].Value;
+                        Assert.Single(responses.Distinct());
+                        values[key] = responses[0].Value;
                         Interlocked.Increment(ref answered);
                     }
                 })
@@ -90,7 +88,11 @@ public sealed class IdempotencyLoadTests(ZooKeeperFixture zookeeper, ITestOutput
         {
             try
             {
-                return await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = TestKeys.Request($"{key}") }, s_never);
+                return await instance.Counters.IncrementAsync(
+                    "c",
+                    new IncrementOptions { Key = TestKeys.Request($"{key}") },
+                    CancellationToken.None
+                );
             }
             catch (IdempotencyInProgressException)
             {

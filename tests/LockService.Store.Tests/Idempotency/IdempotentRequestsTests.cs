@@ -19,8 +19,6 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 {
     private const string Path = "/lockservice/counters/c";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-
     [Fact]
     public async Task Retry_through_any_instance_is_applied_once_and_returns_the_same_result()
     {
@@ -81,10 +79,10 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
         for (int i = 0; i < 50; i++)
         {
-            IncrementResult[] answers = await Task.WhenAll(IncrementAsync(one, Request($"k{i}")), IncrementAsync(two, Request($"k{i}")));
+            IncrementResult[] responses = await Task.WhenAll(IncrementAsync(one, Request($"k{i}")), IncrementAsync(two, Request($"k{i}")));
 
-            Assert.Equal(new IncrementResult(i + 1, i, InRange: true), answers[0]);
-            Assert.Equal(answers[0], answers[1]);
+            Assert.Equal(new IncrementResult(i + 1, i, InRange: true), responses[0]);
+            Assert.Equal(responses[0], responses[1]);
         }
 
         Assert.Equal("50", await one.TextAsync(Path));
@@ -92,11 +90,11 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
     [Fact]
     public Task Retry_resolves_an_unknown_outcome() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            CounterRecipe one = site.Start(network: network).Counters;
-            CounterRecipe two = site.Start().Counters;
+            VirtualNetwork network = cluster.NewNetwork();
+            CounterRecipe one = cluster.Start(network: network).Counters;
+            CounterRecipe two = cluster.Start().Counters;
             await one.IncrementAsync("c", new IncrementOptions { Key = Request("warm") }, default);
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(10));
@@ -105,7 +103,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
                 one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default)
             );
             IncrementResult settled = await two.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
-            await site.PassAsync(TimeSpan.FromSeconds(10));
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
             IncrementResult there = await one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
 
             Assert.Equal(new IncrementResult(2, 1, InRange: true), settled);
@@ -120,7 +118,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         await IncrementAsync(instance, null);
 
         IncrementResult refused = await IncrementAsync(instance, Request("k"), max: 1);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = -1 }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { By = -1 }, CancellationToken.None);
         IncrementResult done = await IncrementAsync(instance, Request("k"), max: 1);
 
         Assert.False(refused.InRange);
@@ -133,17 +131,17 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         await IncrementAsync(two, Request("warm"), max: 1);
-        await two.Counters.IncrementAsync("c", new IncrementOptions { By = -1 }, s_never);
+        await two.Counters.IncrementAsync("c", new IncrementOptions { By = -1 }, CancellationToken.None);
         await IncrementAsync(one, Request("k"), max: 1);
         await ExpectRetryAsync(two.Keyed, Request("k"));
         // Make the first lookup look like a stale read from a server that does not have the original's record yet.
         Task struck = two.Proxy.RewriteNextReply(NoNode, RequestKind.GetData);
 
         var request = Request("k");
-        IncrementResult answer = await IncrementAsync(two, request, max: 1);
+        IncrementResult response = await IncrementAsync(two, request, max: 1);
 
         Assert.True(struck.IsCompleted);
-        Assert.Equal(new IncrementResult(1, 0, InRange: true), answer);
+        Assert.Equal(new IncrementResult(1, 0, InRange: true), response);
         Assert.True(request.Replayed);
     }
 
@@ -212,7 +210,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, KeyedRequest? request, long max = long.MaxValue) =>
-        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = request, Max = max }, s_never);
+        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = request, Max = max }, CancellationToken.None);
 
     /// <summary>Rewrites a reply into a NoNode error.</summary>
     private static byte[] NoNode(byte[] reply)

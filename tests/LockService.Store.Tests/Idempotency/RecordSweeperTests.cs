@@ -32,92 +32,92 @@ public sealed class RecordSweeperTests
 
     [Fact]
     public Task Record_is_kept_for_two_minutes_and_deleted_at_most_5s_later() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await IncrementAsync(instance, "k");
 
-            await site.PassAsync(s_retention - s_moment);
+            await cluster.PassAsync(s_retention - s_moment);
             Assert.Equal(1, await IncrementAsync(instance, "k"));
-            await site.PassAsync(s_maxLateness);
+            await cluster.PassAsync(s_maxLateness);
 
-            Assert.Equal(0, await CountAsync(site));
+            Assert.Equal(0, await CountAsync(cluster));
             Assert.Equal(2, await IncrementAsync(instance, "k"));
         });
 
     [Fact]
     public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
             LeaseGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
             KeyedRequest key = Key("k");
             Task waiting = second.Locks.AcquireAsync("l", options with { Wait = 2 * s_retention, Key = key }, default);
-            await site.PassAsync(1.5 * s_retention);
+            await cluster.PassAsync(1.5 * s_retention);
 
             Assert.True(await first.Locks.ReleaseAsync("l", held.LeaseId));
             await waiting;
 
             string path = $"{Records}/{key.Shard}/{key.Digest}";
-            await site.PassAsync(s_retention - s_moment);
-            Assert.NotNull(await site.Observer.ExistsAsync(path));
-            await site.PassAsync(s_maxLateness);
-            Assert.Null(await site.Observer.ExistsAsync(path));
+            await cluster.PassAsync(s_retention - s_moment);
+            Assert.NotNull(await cluster.Observer.ExistsAsync(path));
+            await cluster.PassAsync(s_maxLateness);
+            Assert.Null(await cluster.Observer.ExistsAsync(path));
         });
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
     public Task Age_of_each_record_survives_restarts(int restarts) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             TimeSpan gap = TimeSpan.FromSeconds(30);
             await IncrementAsync(instance, "old");
-            TimeSpan oldExpiresAt = site.Now + s_retention;
-            await site.PassAsync(gap);
+            TimeSpan oldExpiresAt = cluster.Now + s_retention;
+            await cluster.PassAsync(gap);
             await IncrementAsync(instance, "young");
             for (int i = 0; i < restarts; i++)
             {
-                await site.PassAsync(TimeSpan.FromSeconds(25));
+                await cluster.PassAsync(TimeSpan.FromSeconds(25));
                 await instance.DisposeAsync();
-                instance = site.Start();
+                instance = cluster.Start();
             }
 
             TimeSpan lateness = (restarts + 1) * s_maxLateness;
-            await site.PassAsync(oldExpiresAt - s_moment - site.Now);
-            Assert.Equal(2, await CountAsync(site));
-            await site.PassAsync(lateness);
-            Assert.Equal(1, await CountAsync(site));
-            await site.PassAsync(oldExpiresAt + gap - s_moment - site.Now);
+            await cluster.PassAsync(oldExpiresAt - s_moment - cluster.Now);
+            Assert.Equal(2, await CountAsync(cluster));
+            await cluster.PassAsync(lateness);
+            Assert.Equal(1, await CountAsync(cluster));
+            await cluster.PassAsync(oldExpiresAt + gap - s_moment - cluster.Now);
             Assert.Equal(2, await IncrementAsync(instance, "young"));
-            await site.PassAsync(lateness);
-            Assert.Equal(0, await CountAsync(site));
+            await cluster.PassAsync(lateness);
+            Assert.Equal(0, await CountAsync(cluster));
         });
 
     [Fact]
     public Task Time_in_which_no_instance_runs_does_not_age_a_record() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
+            Coordination first = cluster.Start();
             await IncrementAsync(first, "k");
-            await site.PassAsync(s_retention / 2);
+            await cluster.PassAsync(s_retention / 2);
             await first.DisposeAsync();
-            await site.PassAsync(10 * s_retention);
+            await cluster.PassAsync(10 * s_retention);
 
-            Coordination second = site.Start();
-            await site.PassAsync((s_retention / 2) - s_moment);
+            Coordination second = cluster.Start();
+            await cluster.PassAsync((s_retention / 2) - s_moment);
 
             Assert.Equal(1, await IncrementAsync(second, "k"));
         });
 
     [Fact]
     public Task Stored_ages_keep_their_size_under_a_steady_load_with_a_long_retention() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             TimeSpan retention = TimeSpan.FromHours(24);
-            await using Coordination instance = site.StartWithoutSweeps(options => options with { IdempotencyRetention = retention });
+            await using Coordination instance = cluster.StartWithoutSweeps(options => options with { IdempotencyRetention = retention });
             var clock = new FakeTimeProvider();
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             HashSet<int> sizes = [];
@@ -126,20 +126,20 @@ public sealed class RecordSweeperTests
             {
                 await IncrementAsync(instance, $"{i}");
                 await sweeper.SweepAsync(default);
-                sizes.Add((await site.Observer.ExistsAsync(Records))!.Value.DataLength);
+                sizes.Add((await cluster.Observer.ExistsAsync(Records))!.Value.DataLength);
                 clock.Advance(retention / 150);
             }
 
             Assert.Single(sizes);
-            Assert.InRange(await CountAsync(site), 150, 155);
+            Assert.InRange(await CountAsync(cluster), 150, 155);
         });
 
     [Fact]
     public Task Wall_clock_jumps_delete_nothing() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
-            var clock = new FaultyClock(site.Clock);
+            await using Coordination instance = cluster.StartWithoutSweeps();
+            var clock = new FaultyClock(cluster.Clock);
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             await IncrementAsync(instance, "k");
 
@@ -150,20 +150,20 @@ public sealed class RecordSweeperTests
                 await sweeper.SweepAsync(default);
             }
 
-            Assert.Equal(1, await CountAsync(site));
+            Assert.Equal(1, await CountAsync(cluster));
         });
 
     [Fact]
     public Task Former_sweeper_does_not_delete_a_new_record_that_reuses_an_expired_key() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
-            await using RecordSweeper former = NewSweeper(instance, site.Clock);
-            await using RecordSweeper current = NewSweeper(instance, site.Clock);
+            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using RecordSweeper former = NewSweeper(instance, cluster.Clock);
+            await using RecordSweeper current = NewSweeper(instance, cluster.Clock);
             await IncrementAsync(instance, "k");
             await former.SweepAsync(default);
             await current.SweepAsync(default);
-            await site.PassAsync(s_retention + s_moment);
+            await cluster.PassAsync(s_retention + s_moment);
             await current.SweepAsync(default);
             Assert.Equal(2, await IncrementAsync(instance, "k"));
 
@@ -174,28 +174,28 @@ public sealed class RecordSweeperTests
 
     [Fact]
     public Task Delayed_deletion_of_a_former_sweeper_is_fenced_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork slow = site.NewNetwork();
-            await using Coordination distant = site.StartWithoutSweeps(network: slow);
-            await using Coordination near = site.StartWithoutSweeps();
-            await using RecordSweeper former = NewSweeper(distant, site.Clock);
-            await using RecordSweeper current = NewSweeper(near, site.Clock);
+            VirtualNetwork slow = cluster.NewNetwork();
+            await using Coordination distant = cluster.StartWithoutSweeps(network: slow);
+            await using Coordination near = cluster.StartWithoutSweeps();
+            await using RecordSweeper former = NewSweeper(distant, cluster.Clock);
+            await using RecordSweeper current = NewSweeper(near, cluster.Clock);
             await IncrementAsync(distant, "k");
             await current.SweepAsync(default);
             await former.SweepAsync(default);
-            await site.PassAsync(s_retention - (s_moment / 2));
+            await cluster.PassAsync(s_retention - (s_moment / 2));
             await former.SweepAsync(default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             slow.Latency = TimeSpan.FromMilliseconds(200);
 
             // With a round trip of 400 ms, the former sweeper finishes its two reads after 800 ms, and its delete reaches ZooKeeper after 1
             // s. In between, the current sweeper takes over and deletes the expired record, and a client reuses the key. The late delete
             // must not remove the new record.
             Task delayed = former.SweepAsync(default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(820));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(820));
             await current.SweepAsync(default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             await current.SweepAsync(default);
             Assert.Equal(2, await IncrementAsync(near, "k"));
 
@@ -205,9 +205,9 @@ public sealed class RecordSweeperTests
 
     [Fact]
     public Task Published_totals_match_small_and_large_records_and_return_to_zero() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             var value = new NewConfig(new byte[300_000], "application/octet-stream", "me", null);
             await instance.Configuration.PutAsync("k", value, StateCondition.None, null);
             TransactionOperation[] read =
@@ -221,13 +221,13 @@ public sealed class RecordSweeperTests
             }
 
             await Task.WhenAll(Enumerable.Range(0, 3_000).Select(i => IncrementAsync(instance, $"{i}")));
-            await site.PassAsync(s_maxLateness);
+            await cluster.PassAsync(s_maxLateness);
 
-            Stat?[] stats = await Task.WhenAll((await ListAsync(site)).Select(path => site.Observer.ExistsAsync(path)));
-            Assert.Equal((3_010, stats.Sum(stat => stat!.Value.DataLength)), await TotalsAsync(site));
-            await site.PassAsync(s_retention);
-            Assert.Equal(0, await CountAsync(site));
-            Assert.Equal((0, 0), await TotalsAsync(site));
+            Stat?[] stats = await Task.WhenAll((await ListAsync(cluster)).Select(path => cluster.Observer.ExistsAsync(path)));
+            Assert.Equal((3_010, stats.Sum(stat => stat!.Value.DataLength)), await TotalsAsync(cluster));
+            await cluster.PassAsync(s_retention);
+            Assert.Equal(0, await CountAsync(cluster));
+            Assert.Equal((0, 0), await TotalsAsync(cluster));
         });
 
     private static RecordSweeper NewSweeper(Coordination instance, TimeProvider clock) =>
@@ -239,18 +239,18 @@ public sealed class RecordSweeperTests
             NullLogger<RecordSweeper>.Instance
         );
 
-    private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualSite site)
+    private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualCluster cluster)
     {
-        RecordTotals totals = RecordTotals.Parse((await site.Observer.GetDataAsync(Records))!.Data.Span);
+        RecordTotals totals = RecordTotals.Parse((await cluster.Observer.GetDataAsync(Records))!.Data.Span);
         return (totals.Count, totals.DataBytes);
     }
 
-    private static async Task<int> CountAsync(VirtualSite site) => (await ListAsync(site)).Count;
+    private static async Task<int> CountAsync(VirtualCluster cluster) => (await ListAsync(cluster)).Count;
 
-    private static async Task<List<string>> ListAsync(VirtualSite site)
+    private static async Task<List<string>> ListAsync(VirtualCluster cluster)
     {
-        string[] shards = [.. (await site.Observer.GetChildrenAsync(Records))!.Names.Select(name => $"{Records}/{name}")];
-        NodeChildren?[] listed = await Task.WhenAll(shards.Select(shard => site.Observer.GetChildrenAsync(shard)));
+        string[] shards = [.. (await cluster.Observer.GetChildrenAsync(Records))!.Names.Select(name => $"{Records}/{name}")];
+        NodeChildren?[] listed = await Task.WhenAll(shards.Select(shard => cluster.Observer.GetChildrenAsync(shard)));
         return [.. shards.Zip(listed).SelectMany(shard => shard.Second!.Names.Select(name => $"{shard.First}/{name}"))];
     }
 }

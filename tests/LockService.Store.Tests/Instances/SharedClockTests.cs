@@ -17,42 +17,42 @@ public sealed class SharedClockTests
 
     [Fact]
     public Task Clock_continues_from_the_stored_value_and_never_runs_faster_than_real_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination one = site.StartWithoutSweeps();
+            await using Coordination one = cluster.StartWithoutSweeps();
             SharedClock time = one.Get<SharedClock>();
             await one.Get<SessionManager>().ConnectedAsync(default);
-            await site.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
-            TimeSpan begin = site.Now;
+            await cluster.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
+            TimeSpan begin = cluster.Now;
             time.Start(() => true);
             await time.KnownAsync(default);
             long known = time.Now;
 
-            await site.PassAsync(TimeSpan.FromMinutes(1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
 
-            Assert.InRange(known, 5_000_000, 5_000_000 + (site.Now - begin).TotalMilliseconds);
+            Assert.InRange(known, 5_000_000, 5_000_000 + (cluster.Now - begin).TotalMilliseconds);
             // The clock sets itself back by a millisecond whenever it reads its znode, so that an instance with a fast hardware clock
             // cannot drift ahead of the others. After a minute it may therefore be up to 100 ms behind.
-            Assert.InRange(time.Now, 5_059_900, 5_000_000 + (site.Now - begin).TotalMilliseconds);
-            string written = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
+            Assert.InRange(time.Now, 5_059_900, 5_000_000 + (cluster.Now - begin).TotalMilliseconds);
+            string written = Encoding.ASCII.GetString((await cluster.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
             Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
         });
 
     [Fact]
     public Task Instance_that_starts_while_no_instance_is_elected_to_write_the_time_agrees_with_the_running_clock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination one = site.StartWithoutSweeps();
-            await using Coordination late = site.StartWithoutSweeps();
+            await using Coordination one = cluster.StartWithoutSweeps();
+            await using Coordination late = cluster.StartWithoutSweeps();
             one.Get<SharedClock>().Start(() => false);
             await one.Get<SharedClock>().KnownAsync(default);
-            await site.PassAsync(TimeSpan.FromMinutes(1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
 
             late.Get<SharedClock>().Start(() => true);
             await late.Get<SharedClock>().KnownAsync(default);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
-            Assert.InRange(one.Get<SharedClock>().Now, 60_000, site.Now.TotalMilliseconds);
+            Assert.InRange(one.Get<SharedClock>().Now, 60_000, cluster.Now.TotalMilliseconds);
             Assert.InRange(Math.Abs(one.Get<SharedClock>().Now - late.Get<SharedClock>().Now), 0, ToleranceMs);
         });
 
@@ -62,14 +62,14 @@ public sealed class SharedClockTests
     /// </summary>
     [Fact]
     public Task Newly_synchronized_instance_records_no_start_time_that_is_behind_the_running_clock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination running = site.StartWithoutSweeps();
+            await using Coordination running = cluster.StartWithoutSweeps();
             running.Get<SharedClock>().Start(() => true);
             await running.Get<SharedClock>().KnownAsync(default);
-            VirtualNetwork network = site.NewNetwork();
+            VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(10);
-            await using Coordination late = site.StartWithoutSweeps(network: network);
+            await using Coordination late = cluster.StartWithoutSweeps(network: network);
 
             late.Get<SharedClock>().Start(() => false);
             await late.Get<SharedClock>().KnownAsync(default);
@@ -79,21 +79,21 @@ public sealed class SharedClockTests
 
     [Fact]
     public Task Clock_does_not_jump_when_a_partitioned_instance_returns() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination away = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination away = cluster.StartWithoutSweeps(network: network);
             away.Get<SharedClock>().Start(() => true);
             await away.Get<SharedClock>().KnownAsync(default);
             network.Refuse(TimeSpan.FromSeconds(20));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromSeconds(10));
-            await using Coordination other = site.StartWithoutSweeps();
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
+            await using Coordination other = cluster.StartWithoutSweeps();
             other.Get<SharedClock>().Start(() => false);
             await other.Get<SharedClock>().KnownAsync(default);
             long known = other.Get<SharedClock>().Now;
 
-            await site.PassAsync(TimeSpan.FromSeconds(20));
+            await cluster.PassAsync(TimeSpan.FromSeconds(20));
 
             Assert.InRange(other.Get<SharedClock>().Now - known, 19_000, 20_000);
             Assert.InRange(Math.Abs(other.Get<SharedClock>().Now - away.Get<SharedClock>().Now), 0, ToleranceMs);
@@ -104,30 +104,30 @@ public sealed class SharedClockTests
     [InlineData(400)]
     [InlineData(700)]
     public Task Instance_that_starts_between_two_ticks_synchronizes_promptly_and_is_not_behind(int sinceTickMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SharedClock running = site.Start().Get<SharedClock>();
+            SharedClock running = cluster.Start().Get<SharedClock>();
             await running.KnownAsync(default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(7_500 + sinceTickMs));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(7_500 + sinceTickMs));
 
-            TimeSpan started = site.Now;
-            SharedClock newcomer = site.Start().Get<SharedClock>();
+            TimeSpan started = cluster.Now;
+            SharedClock newcomer = cluster.Start().Get<SharedClock>();
             await newcomer.KnownAsync(default);
 
             Assert.InRange(running.Now - newcomer.Now, -ToleranceMs, ToleranceMs);
-            Assert.InRange(site.Now - started, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+            Assert.InRange(cluster.Now - started, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
         });
 
     [Fact]
     public Task Delayed_reply_to_a_time_request_is_discarded() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SharedClock running = site.Start().Get<SharedClock>();
+            SharedClock running = cluster.Start().Get<SharedClock>();
             await running.KnownAsync(default);
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination newcomer = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination newcomer = cluster.StartWithoutSweeps(network: network);
             await newcomer.Get<SessionManager>().ConnectedAsync(default);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             network.StallAtNext(RequestKind.SetData, TimeSpan.FromMilliseconds(600));
             newcomer.Get<SharedClock>().Start(() => false);
@@ -139,15 +139,15 @@ public sealed class SharedClockTests
 
     [Fact]
     public Task Now_and_Latest_of_a_partitioned_instance_enclose_the_time_of_a_connected_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            SharedClock partitioned = site.Start(network: network).Get<SharedClock>();
-            SharedClock connected = site.Start().Get<SharedClock>();
+            VirtualNetwork network = cluster.NewNetwork();
+            SharedClock partitioned = cluster.Start(network: network).Get<SharedClock>();
+            SharedClock connected = cluster.Start().Get<SharedClock>();
             await Task.WhenAll(partitioned.KnownAsync(default), connected.KnownAsync(default));
 
             network.Stall(TimeSpan.FromSeconds(5));
-            await site.PassAsync(TimeSpan.FromSeconds(4));
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
 
             Assert.False(partitioned.IsKnown);
             Assert.InRange(connected.Now, partitioned.Now, partitioned.Latest + ToleranceMs);
@@ -155,15 +155,15 @@ public sealed class SharedClockTests
 
     [Fact]
     public Task Clocks_are_synchronized_again_as_soon_as_an_outage_of_all_instances_ends() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            SharedClock[] clocks = [site.Start(network: network).Get<SharedClock>(), site.Start(network: network).Get<SharedClock>()];
+            VirtualNetwork network = cluster.NewNetwork();
+            SharedClock[] clocks = [cluster.Start(network: network).Get<SharedClock>(), cluster.Start(network: network).Get<SharedClock>()];
             await Task.WhenAll(clocks.Select(clock => clock.KnownAsync(default)));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             network.Stall(TimeSpan.FromSeconds(2.5));
-            await site.PassAsync(TimeSpan.FromSeconds(2.6));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2.6));
 
             Assert.All(clocks, clock => Assert.True(clock.IsKnown));
             Assert.InRange(clocks[0].Now - clocks[1].Now, -ToleranceMs, ToleranceMs);
@@ -171,24 +171,24 @@ public sealed class SharedClockTests
 
     [Fact]
     public Task Now_and_Latest_enclose_the_true_time_on_a_slow_network_and_converge_when_it_recovers() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SharedClock near = site.Start().Get<SharedClock>();
+            SharedClock near = cluster.Start().Get<SharedClock>();
             await near.KnownAsync(default);
-            VirtualNetwork network = site.NewNetwork();
+            VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(150);
-            SharedClock distant = site.Start(network: network).Get<SharedClock>();
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            SharedClock distant = cluster.Start(network: network).Get<SharedClock>();
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
             for (int i = 0; i < 100; i++)
             {
                 Assert.True(distant.IsKnown);
                 Assert.InRange(near.Now, distant.Now, distant.Latest);
-                await site.PassAsync(TimeSpan.FromMilliseconds(100));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             }
 
             network.Latency = TimeSpan.FromMilliseconds(0.2);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
             Assert.InRange(distant.Latest - near.Now, -ToleranceMs, ToleranceMs);
         });
 }

@@ -55,11 +55,11 @@ public sealed class AccountShareTests
     [InlineData("transactions")]
     [InlineData("transactions with a release")]
     public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_store(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [Start(site), Start(site)];
+            Coordination[] instances = [Start(cluster), Start(cluster)];
 
-            QuotaExceededException rejection = await FillAsync(Greedy, i => StoreAsync(site, instances[i % 2], kind, i));
+            QuotaExceededException rejection = await FillAsync(Greedy, i => StoreAsync(cluster, instances[i % 2], kind, i));
 
             Assert.Matches("^(stored bytes|names of .*) of one principal$", rejection.What);
             Assert.Equal("LockService:PrincipalSharePercent", rejection.Setting);
@@ -75,42 +75,42 @@ public sealed class AccountShareTests
 
     [Fact]
     public Task Instance_that_starts_later_also_rejects_an_account_that_has_used_up_its_share() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = Start(site);
-            await FillAsync(Greedy, i => StoreAsync(site, first, "messages", i));
+            Coordination first = Start(cluster);
+            await FillAsync(Greedy, i => StoreAsync(cluster, first, "messages", i));
 
-            Assert.NotNull(await TryAsync(Greedy, () => StoreAsync(site, Start(site), "messages", 0)));
+            Assert.NotNull(await TryAsync(Greedy, () => StoreAsync(cluster, Start(cluster), "messages", 0)));
         });
 
     [Fact]
     public Task Account_at_its_share_can_use_and_delete_its_data_and_then_store_again() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             StoreAccount.Current = Greedy;
             LeaseGrant lease = await AcquireAsync(instance, "held", s_largeLock);
             await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "messages", i));
+            await FillAsync(Greedy, i => StoreAsync(cluster, instance, "messages", i));
 
             Assert.Equal(2, (await instance.Counters.IncrementAsync("old", new IncrementOptions(), default)).Value);
             Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_day, null, default));
             Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, default));
             Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId));
             await instance.Queues.RemoveAsync("q", StateCondition.None, null, default);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             for (int i = 0; i < 50; i++)
             {
-                await StoreAsync(site, instance, "messages", i);
+                await StoreAsync(cluster, instance, "messages", i);
             }
         });
 
     [Fact]
     public Task Locks_that_were_released_do_not_use_up_the_share() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site, megabytes: 1);
+            Coordination instance = Start(cluster, megabytes: 1);
             StoreAccount.Current = Greedy;
 
             // The share is about 100 names and 100 kB.
@@ -123,13 +123,13 @@ public sealed class AccountShareTests
 
     [Fact]
     public Task Request_over_its_quota_does_not_fail_other_requests_in_the_same_batch() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = Start(site, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = Start(cluster, network);
             AcquireOptions shared = s_largeLock with { Mode = LockMode.Shared };
             LeaseGrant held = await AsAsync(Greedy, () => AcquireAsync(instance, "shared", shared));
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
+            await FillAsync(Greedy, i => StoreAsync(cluster, instance, "lock metadata", i));
             network.Latency = TimeSpan.FromMilliseconds(5);
 
             // While the first request's write is in flight, the other four queue up. They are then batched into one write for both
@@ -141,7 +141,7 @@ public sealed class AccountShareTests
             ];
             Task<QuotaExceededException?>[] enqueues =
             [
-                .. accounts.Select(account => TryAsync(account, () => StoreAsync(site, instance, "messages", 0))),
+                .. accounts.Select(account => TryAsync(account, () => StoreAsync(cluster, instance, "messages", 0))),
             ];
             Task<bool> release = AsAsync(Greedy, () => instance.Locks.ReleaseAsync("shared", held.LeaseId));
 
@@ -153,16 +153,16 @@ public sealed class AccountShareTests
 
     [Fact]
     public Task Dequeue_over_its_quota_does_not_fail_other_dequeues_in_the_same_batch() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             // The greedy account's dequeue must be rejected. Ordinary data cannot achieve that, because part of the quota is a reserve that
             // ordinary writes may not use but dequeues may. Leases may use that reserve too, so fill it with those.
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "locks", i));
+            await FillAsync(Greedy, i => StoreAsync(cluster, instance, "locks", i));
             await AsAsync(Modest, () => instance.Queues.SetAsync("q", new QueueSettings(), StateCondition.None, null, default));
             Task<IReadOnlyList<LeasedMessage>> greedy = DequeueAsync(Greedy, max: 20);
             Task<IReadOnlyList<LeasedMessage>> modest = DequeueAsync(Modest, max: 1);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             NewMessage[] messages = [.. Enumerable.Repeat(new NewMessage(Json(1)), 21)];
             await AsAsync(Modest, () => instance.Queues.EnqueueAsync("q", messages, null, default));
@@ -176,14 +176,14 @@ public sealed class AccountShareTests
 
     [Fact]
     public Task Waiter_is_granted_the_lock_after_its_account_has_reached_its_share() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             LeaseGrant held = await AsAsync(Modest, () => AcquireAsync(instance, "wanted", s_lock));
             Task<LeaseGrant> waiter = AsAsync(Greedy, () =>
                 AcquireAsync(instance, "wanted", s_largeLock with { Wait = TimeSpan.FromMinutes(5) })
             );
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
+            await FillAsync(Greedy, i => StoreAsync(cluster, instance, "lock metadata", i));
 
             Assert.True(await AsAsync(Modest, () => instance.Locks.ReleaseAsync("wanted", held.LeaseId)));
 
@@ -192,10 +192,10 @@ public sealed class AccountShareTests
 
     [Fact]
     public Task Write_is_charged_even_if_its_client_has_disconnected() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = Start(site, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = Start(cluster, network);
             await AsAsync(Greedy, () => instance.Groups.JoinAsync("g", new JoinOptions { Member = "first", Ttl = s_day }, default));
             network.Latency = TimeSpan.FromMilliseconds(10);
             int cancelled = 0;
@@ -208,7 +208,7 @@ public sealed class AccountShareTests
             // A join reads for one round trip of 20 ms and then writes for another, so a disconnect after 30 ms falls within the write.
             async Task JoinAndDisconnectAsync(int i)
             {
-                using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(30), site.Clock);
+                using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(30), cluster.Clock);
                 try
                 {
                     await instance.Groups.JoinAsync(
@@ -225,22 +225,22 @@ public sealed class AccountShareTests
                 catch (OperationCanceledException)
                 {
                     cancelled++;
-                    await site.PassAsync(TimeSpan.FromMilliseconds(100));
+                    await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
                 }
             }
         });
 
     [Fact]
     public Task Assignment_request_over_its_quota_does_not_fail_other_requests_in_the_same_batch() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = Start(site, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = Start(cluster, network);
             string[] accounts = [Modest, Greedy, Modest];
             MemberLease?[] members = await Task.WhenAll(
                 accounts.Select((_, i) => instance.Groups.JoinAsync("g", new JoinOptions { Member = $"m{i}", Ttl = s_day }, default))
             );
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "messages", i));
+            await FillAsync(Greedy, i => StoreAsync(cluster, instance, "messages", i));
 
             // Assignments may use the reserve, so the account is rejected only after its share has been lowered.
             instance.Get<StoreQuotas>().Limits.Update(instance.Get<CoordinationOptions>() with { CallerSharePercent = 5 });
@@ -257,8 +257,8 @@ public sealed class AccountShareTests
             Assert.Equal([false, true, false], rejections.Select(rejection => rejection is not null));
         });
 
-    private static Coordination Start(VirtualSite site, VirtualNetwork? network = null, int megabytes = 8) =>
-        site.Start(options => options with { ZooKeeperMegabytes = megabytes }, network);
+    private static Coordination Start(VirtualCluster cluster, VirtualNetwork? network = null, int megabytes = 8) =>
+        cluster.Start(options => options with { ZooKeeperMegabytes = megabytes }, network);
 
     private static async Task<LeaseGrant> AcquireAsync(Coordination instance, string name, AcquireOptions options) =>
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, options, default)).Grant;
@@ -269,9 +269,9 @@ public sealed class AccountShareTests
     /// <summary>
     /// Asserts that a request is still waiting after 100 ms. If the request was rejected instead, rethrows its exception.
     /// </summary>
-    private static async Task StartWaitingAsync(VirtualSite site, Task request)
+    private static async Task StartWaitingAsync(VirtualCluster cluster, Task request)
     {
-        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+        await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
         if (request.IsCompleted)
         {
             await request;
@@ -282,7 +282,7 @@ public sealed class AccountShareTests
         _ = request.ContinueWith(static done => done.Exception, TaskScheduler.Default);
     }
 
-    private static async Task StoreAsync(VirtualSite site, Coordination instance, string kind, int i)
+    private static async Task StoreAsync(VirtualCluster cluster, Coordination instance, string kind, int i)
     {
         string name = $"n{i}";
         TimeSpan wait = TimeSpan.FromMinutes(5);
@@ -302,17 +302,17 @@ public sealed class AccountShareTests
                 break;
             case "lock delays":
                 await AcquireAsync(instance, name, s_lock with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) });
-                await site.PassAsync(TimeSpan.FromMilliseconds(50));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(50));
                 break;
             case "waiters":
                 await AsAsync(null, () => instance.Locks.AcquireAsync($"busy{i / 10}", s_lock, default));
-                await StartWaitingAsync(site, instance.Locks.AcquireAsync($"busy{i / 10}", s_largeLock with { Wait = wait }, default));
+                await StartWaitingAsync(cluster, instance.Locks.AcquireAsync($"busy{i / 10}", s_largeLock with { Wait = wait }, default));
                 break;
             case "semaphores":
                 // When the permit expires, a background write replaces the semaphore's znode, which must still be charged to the account.
                 await instance.Semaphores.SetAsync(name, 1, StateCondition.None, null, default);
                 await instance.Semaphores.AcquireAsync(name, new PermitOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(1) }, default);
-                await site.PassAsync(TimeSpan.FromSeconds(2));
+                await cluster.PassAsync(TimeSpan.FromSeconds(2));
                 break;
             case "election values":
                 var elected = (CampaignResult.Elected)

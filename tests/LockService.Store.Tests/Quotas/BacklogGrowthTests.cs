@@ -24,9 +24,9 @@ public sealed class BacklogGrowthTests
     [InlineData(null, false)]
     [InlineData(Greedy, true)]
     public Task Nacked_backlog_stops_neither_locks_nor_other_queues_and_can_be_drained(string? account, bool nacksAtOnce) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = account is null ? 4 : 8 });
+            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = account is null ? 4 : 8 });
             QueueRecipe queues = instance.Queues;
             StoreAccount.Current = account;
             await EnqueueAsync(queues, "other", 1);
@@ -42,7 +42,7 @@ public sealed class BacklogGrowthTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_lock, default));
             Assert.Single(await DequeueAsync(queues, "other", 1));
 
-            await site.PassAsync(2 * s_delay);
+            await cluster.PassAsync(2 * s_delay);
             while (await DequeueAsync(queues, "q", 20) is { Length: > 0 } leases)
             {
                 await queues.AckAsync("q", leases, default);
@@ -53,9 +53,9 @@ public sealed class BacklogGrowthTests
 
     [Fact]
     public Task Deliveries_of_many_small_queues_do_not_stop_locks() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = 2 });
+            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 2 });
             await FillAsync(null, i => EnqueueAsync(instance.Queues, $"q{i}", 10));
 
             await FillAsync(null, i => DequeueAsync(instance.Queues, $"q{i}", 10), maxRequests: 30);
@@ -65,9 +65,9 @@ public sealed class BacklogGrowthTests
 
     [Fact]
     public Task Small_dequeue_succeeds_although_it_shares_a_write_with_a_rejected_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start(options => options with { ZooKeeperMegabytes = 1 }).Queues;
+            QueueRecipe queues = cluster.Start(options => options with { ZooKeeperMegabytes = 1 }).Queues;
             await FillAsync(null, _ => EnqueueAsync(queues, "q", 5));
             int[] sizes = [1, 1, 87, 1];
 
@@ -80,9 +80,9 @@ public sealed class BacklogGrowthTests
 
     [Fact]
     public Task Full_store_redelivers_returned_messages_although_new_ones_follow_them() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start(options => options with { ZooKeeperMegabytes = 2 }).Queues;
+            QueueRecipe queues = cluster.Start(options => options with { ZooKeeperMegabytes = 2 }).Queues;
             await FillAsync(null, i => EnqueueAsync(queues, $"q{i}", 30));
             await FillAsync(null, async i =>
                 await queues.NackAsync($"q{i}", await DequeueAsync(queues, $"q{i}", 10), TimeSpan.Zero, default)

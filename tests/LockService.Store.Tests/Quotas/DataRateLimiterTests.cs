@@ -28,9 +28,9 @@ public sealed class DataRateLimiterTests
 
     [Fact]
     public Task Burst_is_rejected_and_succeeds_after_the_retry_delay() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             await EnqueueAsync(instance, Json(1));
             int accepted = 0;
 
@@ -43,7 +43,7 @@ public sealed class DataRateLimiterTests
             Assert.Equal(("bytes written per second", Rate), (rejection.What, rejection.Limit));
             Assert.Equal("LockService:DataMegabytesPerSecond", rejection.Setting);
             Assert.InRange(accepted, 26, 28);
-            await site.PassAsync(rejection.RetryAfter + TimeSpan.FromMilliseconds(1));
+            await cluster.PassAsync(rejection.RetryAfter + TimeSpan.FromMilliseconds(1));
             await EnqueueAsync(instance, s_large);
         });
 
@@ -54,9 +54,9 @@ public sealed class DataRateLimiterTests
     [InlineData("election value")]
     [InlineData("group member")]
     public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_write(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             var elected = (CampaignResult.Elected)await instance.Elections.CampaignAsync("e", new() { Candidate = "me" }, default);
             for (int i = 0; i < ConfigKey.MaxVersions; i++)
             {
@@ -75,9 +75,9 @@ public sealed class DataRateLimiterTests
 
     [Fact]
     public Task Renewals_are_never_rate_limited_and_only_briefly_delay_the_large_writes_of_their_own_account() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             StoreAccount.Current = Greedy;
             AcquireOptions options = s_lock with { Metadata = new Dictionary<string, string> { ["m"] = new('x', 4_000) } };
             LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
@@ -97,16 +97,16 @@ public sealed class DataRateLimiterTests
 
     [Fact]
     public Task Write_larger_than_the_burst_passes_once_and_delays_only_its_own_account() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // With twelve instances, each has a burst of 427 KiB, which is less than the largest value.
-            Coordination[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(site))];
+            Coordination[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(cluster))];
             Coordination instance = instances[0];
 
             // Create the directories first. A write that fails for lack of one has already counted against the rate.
             Assert.NotNull(await PutAsync(instance, Json(1)));
             Assert.Single(await EnqueueAsync(instance, Json(1)));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             await AsAsync(Greedy, () => PutAsync(instance, new byte[512 * 1024]));
 
@@ -116,9 +116,9 @@ public sealed class DataRateLimiterTests
 
     [Fact]
     public Task Small_enqueues_succeed_although_they_share_a_write_with_a_rejected_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             await FillAsync(null, _ => EnqueueAsync(instance, s_large));
             byte[][] bodies = [Json(1), Json(1), s_large, Json(1)];
 
@@ -131,9 +131,9 @@ public sealed class DataRateLimiterTests
 
     [Fact]
     public Task Write_that_is_retried_for_a_missing_directory_counts_once() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             var value = new NewConfig(s_large, "application/octet-stream", "me", null);
             int[] accepted = new int[2];
             for (int round = 0; round < 2; round++)
@@ -143,13 +143,13 @@ public sealed class DataRateLimiterTests
                     accepted[round] = i;
                     return instance.Configuration.PutAsync($"k{round}-{i}", value, StateCondition.None, null);
                 });
-                await site.PassAsync(TimeSpan.FromSeconds(10));
+                await cluster.PassAsync(TimeSpan.FromSeconds(10));
             }
 
             Assert.Equal(accepted[1], accepted[0]);
         });
 
-    private static Coordination Start(VirtualSite site) => site.Start(options => options with { DataMegabytesPerSecond = 1 });
+    private static Coordination Start(VirtualCluster cluster) => cluster.Start(options => options with { DataMegabytesPerSecond = 1 });
 
     private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance, byte[] body) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(body)], null, default);

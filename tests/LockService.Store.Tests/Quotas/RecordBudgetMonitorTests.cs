@@ -21,10 +21,10 @@ public sealed class RecordBudgetMonitorTests
     [InlineData(null, "Idempotency records use 80 % of their budget.")]
     [InlineData(Greedy, "The idempotency records of principal greedy use 8")]
     public Task Warning_is_logged_once_each_time_the_records_approach_their_limit(string? principal, string expected) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(site.Options() with { ZooKeeperMegabytes = 4 }, site.Clock, log.NewFactory());
+            await using var instance = new Coordination(cluster.Options() with { ZooKeeperMegabytes = 4 }, cluster.Clock, log.NewFactory());
 
             for (int round = 1; round <= 2; round++)
             {
@@ -33,22 +33,22 @@ public sealed class RecordBudgetMonitorTests
                 FakeLogRecord[] warnings = [.. log.GetSnapshot().Where(line => line.Level == LogLevel.Warning)];
                 Assert.Equal(round, warnings.Length);
                 Assert.StartsWith(expected, warnings[^1].Message, StringComparison.Ordinal);
-                await site.PassAsync(instance.Get<CoordinationOptions>().IdempotencyRetention + TimeSpan.FromMinutes(2));
+                await cluster.PassAsync(instance.Get<CoordinationOptions>().IdempotencyRetention + TimeSpan.FromMinutes(2));
             }
         });
 
     [Fact]
     public Task Gauge_follows_the_largest_principal_until_it_has_been_idle_for_a_minute() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = 4 });
+            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 4 });
             RecordBudgetMonitor monitor = instance.Get<StoreQuotas>().RecordBudget;
             QuotaExceededException share = await FillAsync(Greedy, _ => IncrementAsync(instance));
 
             await AsAsync(Modest, () => IncrementAsync(instance));
             Assert.InRange(monitor.LargestPrincipalBytes, share.Limit * 0.9, share.Limit * 1.1);
 
-            await site.PassAsync(TimeSpan.FromSeconds(61));
+            await cluster.PassAsync(TimeSpan.FromSeconds(61));
             await AsAsync(Modest, () => IncrementAsync(instance));
             Assert.InRange(monitor.LargestPrincipalBytes, 0, share.Limit * 0.1);
         });

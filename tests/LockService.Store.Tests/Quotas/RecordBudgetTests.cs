@@ -27,9 +27,9 @@ public sealed class RecordBudgetTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Exhausted_budget_leaves_the_whole_data_capacity_to_requests_without_a_key(bool hasLargeOutcomes) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             await instance.Configuration.PutAsync(
                 "k",
                 new NewConfig(Json(20_000), "application/json", "me", null),
@@ -59,9 +59,9 @@ public sealed class RecordBudgetTests
 
     [Fact]
     public Task Full_store_does_not_reject_requests_with_a_key() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(site);
+            Coordination instance = Start(cluster);
             await IncrementAsync(instance, -1);
             await FillAsync(null, _ => EnqueueAsync(instance));
 
@@ -73,9 +73,9 @@ public sealed class RecordBudgetTests
 
     [Fact]
     public Task Account_at_its_share_blocks_neither_other_accounts_nor_its_own_other_work() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [Start(site), Start(site)];
+            Coordination[] instances = [Start(cluster), Start(cluster)];
             Coordination instance = instances[0];
             StoreAccount.Current = Greedy;
 
@@ -105,32 +105,32 @@ public sealed class RecordBudgetTests
     /// size, and checks that none is rejected. The rate and the usable part of the heap are both divided by <paramref name="divisor"/>.
     /// </summary>
     private static Task SustainAsync(int divisor) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int ServerOverheadMegabytes = 24;
             int megabytes = ServerOverheadMegabytes + (int)Math.Ceiling((512.0 - ServerOverheadMegabytes) / divisor);
             int perSecond = (int)Math.Ceiling(550.0 / divisor);
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes });
+            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = megabytes });
             StoreAccount.Current = Greedy;
 
             for (int second = 0; second < 240; second++)
             {
-                Task tick = site.PassAsync(TimeSpan.FromSeconds(1));
+                Task tick = cluster.PassAsync(TimeSpan.FromSeconds(1));
                 if (second == 130)
                 {
                     await instance.DisposeAsync();
-                    instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes });
+                    instance = cluster.Start(options => options with { ZooKeeperMegabytes = megabytes });
                 }
 
                 await Task.WhenAll(Enumerable.Range(second * perSecond, perSecond).Select(i => IncrementAsync(instance, i)));
                 await tick;
             }
 
-            Assert.InRange(site.Now.TotalSeconds, 240, 243);
+            Assert.InRange(cluster.Now.TotalSeconds, 240, 243);
             Assert.Equal(240 * perSecond, (await instance.Counters.GetAsync("c", default))!.Value);
         });
 
-    private static Coordination Start(VirtualSite site) => site.Start(options => options with { ZooKeeperMegabytes = 8 });
+    private static Coordination Start(VirtualCluster cluster) => cluster.Start(options => options with { ZooKeeperMegabytes = 8 });
 
     private static KeyedRequest Key(int number) => new("test", $"{number}", new byte[32]);
 

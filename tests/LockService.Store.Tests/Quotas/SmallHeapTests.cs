@@ -41,7 +41,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
                 StoreDeadline = TimeSpan.FromSeconds(10),
             }
         );
-        var answers = new Answers();
+        var responses = new Responses();
         using var time = new CancellationTokenSource(duration);
 
         await Task.WhenAll(
@@ -51,22 +51,22 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
                 {
                     // Continue until 200 calls have succeeded, even on a slow machine. Without the service's limits on writes, that many
                     // are enough to exhaust the server's heap.
-                    for (int i = 1; (!time.IsCancellationRequested || answers.Done < 200) && !server.HasEnded; i++)
+                    for (int i = 1; (!time.IsCancellationRequested || responses.Done < 200) && !server.HasEnded; i++)
                     {
-                        await answers.CountAsync(() => instance.Queues.EnqueueAsync($"q{caller}", s_largest, null, default));
+                        await responses.CountAsync(() => instance.Queues.EnqueueAsync($"q{caller}", s_largest, null, default));
                         if (i % 10 == 0)
                         {
-                            await answers.CountAsync(() =>
+                            await responses.CountAsync(() =>
                                 instance.Queues.DequeueAsync($"q{caller}", 20, TimeSpan.Zero, TimeSpan.FromMinutes(1), null, default)
                             );
-                            await answers.CountAsync(() => instance.Queues.RemoveAsync($"q{caller}", StateCondition.None, null, default));
+                            await responses.CountAsync(() => instance.Queues.RemoveAsync($"q{caller}", StateCondition.None, null, default));
                         }
                     }
                 })
         );
 
-        output.WriteLine($"{answers}");
-        Assert.False(server.HasEnded, $"ZooKeeper has ended after {answers}.");
+        output.WriteLine($"{responses}");
+        Assert.False(server.HasEnded, $"ZooKeeper has ended after {responses}.");
         Assert.Equal(1, (await instance.Counters.IncrementAsync("alive", new IncrementOptions(), default)).Value);
     }
 
@@ -80,7 +80,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         );
 
     /// <summary>Counts the outcomes of the calls.</summary>
-    private sealed class Answers
+    private sealed class Responses
     {
         private readonly Dictionary<string, int> _failures = [];
         private int _done;

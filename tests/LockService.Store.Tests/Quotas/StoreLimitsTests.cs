@@ -20,7 +20,7 @@ public sealed class StoreLimitsTests
         int nameLength,
         int metadataBytes
     ) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             Coordination[] instances = [Start(), Start()];
             var lease = new AcquireOptions
@@ -44,7 +44,7 @@ public sealed class StoreLimitsTests
             Assert.InRange(stored, full.Limit / 10, full.Limit);
 
             Coordination Start() =>
-                site.Start(options =>
+                cluster.Start(options =>
                     options with
                     {
                         ZooKeeperMegabytes = 8,

@@ -155,9 +155,9 @@ public sealed class StoreQuotasTests : IAsyncLifetime
 
     [Fact]
     public Task Refilled_rate_limits_are_deleted_early_when_capacity_is_short() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = 1 });
+            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 1 });
             var quick = new TakeOptions
             {
                 Limit = 10,

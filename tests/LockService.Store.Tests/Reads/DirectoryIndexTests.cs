@@ -161,13 +161,13 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
 
     [Fact]
     public Task Unused_index_closes_and_the_next_list_opens_another() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps(options => options with { MaxSmallDirectory = 0 });
+            await using Coordination instance = cluster.StartWithoutSweeps(options => options with { MaxSmallDirectory = 0 });
             await instance.Counters.SetAsync("a", 1, StateCondition.None, default);
-            DirectoryIndex? index = await instance.Get<DirectoryIndexes>().FindAsync(site.Observer, Counters, default);
+            DirectoryIndex? index = await instance.Get<DirectoryIndexes>().FindAsync(cluster.Observer, Counters, default);
 
-            await site.PassAsync(DirectoryIndex.IdleLifetime + TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(DirectoryIndex.IdleLifetime + TimeSpan.FromSeconds(1));
 
             Assert.True(index!.Completion.IsCompletedSuccessfully);
             await instance.Counters.SetAsync("b", 1, StateCondition.None, default);

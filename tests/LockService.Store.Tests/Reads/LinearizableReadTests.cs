@@ -27,9 +27,9 @@ public sealed class LinearizableReadTests
     [InlineData("group")]
     [InlineData("queue")]
     public Task Concurrent_reads_share_their_transactions_and_stale_reads_need_none(string read) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             Task ReadAsync() =>
                 read switch
@@ -41,35 +41,35 @@ public sealed class LinearizableReadTests
                     _ => instance.Queues.GetAsync("q", default),
                 };
 
-            Assert.InRange(await TransactionsOfAsync(site, ReadAsync), 1, 2);
-            Assert.InRange(await TransactionsOfAsync(site, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))), 1, 4);
+            Assert.InRange(await TransactionsOfAsync(cluster, ReadAsync), 1, 2);
+            Assert.InRange(await TransactionsOfAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))), 1, 4);
             ReadConsistency.AllowsStale = true;
-            Assert.Equal(0, await TransactionsOfAsync(site, ReadAsync));
+            Assert.Equal(0, await TransactionsOfAsync(cluster, ReadAsync));
         });
 
     [Fact]
     public Task Rejection_is_confirmed_by_a_transaction_even_if_its_request_allows_stale_reads() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             var bounded = new IncrementOptions { Max = 1 };
             await instance.Counters.IncrementAsync("c", bounded, default);
 
             ReadConsistency.AllowsStale = true;
-            Assert.Equal(1, await TransactionsOfAsync(site, () => instance.Counters.IncrementAsync("c", bounded, default)));
+            Assert.Equal(1, await TransactionsOfAsync(cluster, () => instance.Counters.IncrementAsync("c", bounded, default)));
         });
 
     [Fact]
     public Task Long_poll_of_a_disconnected_instance_does_not_report_a_changed_key_as_unchanged() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            ConfigurationRecipe polling = site.Start(network: network).Configuration;
-            ConfigurationRecipe writing = site.Start().Configuration;
+            VirtualNetwork network = cluster.NewNetwork();
+            ConfigurationRecipe polling = cluster.Start(network: network).Configuration;
+            ConfigurationRecipe writing = cluster.Start().Configuration;
             var value = new NewConfig("0"u8.ToArray(), "text/plain", "me", null);
             ConfigState known = (await writing.PutAsync("k", value, StateCondition.None, null))!;
             Task<ConfigValue?> poll = polling.GetAsync("k", null, [known.Tag], TimeSpan.FromSeconds(4), default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             network.Stall(TimeSpan.FromSeconds(30));
             await writing.PutAsync("k", value, StateCondition.None, null);
@@ -79,16 +79,16 @@ public sealed class LinearizableReadTests
 
     [Fact]
     public Task Batch_of_reads_with_long_paths_ends_before_it_would_be_split_within_a_read() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             ZooKeeperClient client = instance.Get<SessionManager>().Current;
             string[] pair = ["/".PadRight(600, 'a'), "/".PadRight(600, 'b')];
             int before = network.Requests;
 
-            long batches = await TransactionsOfAsync(site, () =>
+            long batches = await TransactionsOfAsync(cluster, () =>
                 Task.WhenAll(
                     Enumerable.Range(0, 128).Select(_ => instance.Get<BatchedReads>().GetDataAsync(client, pair, latest: true, default))
                 )
@@ -98,11 +98,11 @@ public sealed class LinearizableReadTests
             Assert.Equal(2 * batches, network.Requests - before);
         });
 
-    private static async Task<long> TransactionsOfAsync(VirtualSite site, Func<Task> action)
+    private static async Task<long> TransactionsOfAsync(VirtualCluster cluster, Func<Task> action)
     {
-        Stat before = await site.Observer.SetDataAsync("/lockservice/counters", default, -1);
+        Stat before = await cluster.Observer.SetDataAsync("/lockservice/counters", default, -1);
         await action();
-        Stat after = await site.Observer.SetDataAsync("/lockservice/counters", default, -1);
+        Stat after = await cluster.Observer.SetDataAsync("/lockservice/counters", default, -1);
         return after.ModifiedZxid - before.ModifiedZxid - 1;
     }
 }

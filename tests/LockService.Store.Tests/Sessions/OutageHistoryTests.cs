@@ -20,14 +20,14 @@ public sealed class OutageHistoryTests
 
     [Fact]
     public Task Disconnections_of_less_than_a_second_extend_a_lease_but_cannot_keep_it_forever() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
-            TimeSpan granted = site.Now;
+            TimeSpan granted = cluster.Now;
 
-            for (int i = 0; i < 300 && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; i < 300 && (await cluster.Observer.ContendersAsync("a")).Count > 0; i++)
             {
                 if (i % 40 == 0)
                 {
@@ -35,23 +35,23 @@ public sealed class OutageHistoryTests
                     network.Cut();
                 }
 
-                await site.PassAsync(0.1 * s_second);
+                await cluster.PassAsync(0.1 * s_second);
             }
 
-            Assert.InRange((site.Now - granted).TotalSeconds, 20 + (5 * 0.3), 28);
+            Assert.InRange((cluster.Now - granted).TotalSeconds, 20 + (5 * 0.3), 28);
         });
 
     /// <summary>The ZooKeeper client limits its rate of reconnects, so the instance is ready for only about a third of the time.</summary>
     [Fact]
     public Task Outages_in_quick_succession_add_their_length_and_at_most_5s_to_a_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 10 * s_second }, default));
             TimeSpan ready = TimeSpan.Zero;
 
-            for (int i = 0; ready < 20 * s_second && (await site.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; ready < 20 * s_second && (await cluster.Observer.ContendersAsync("a")).Count > 0; i++)
             {
                 if (i % 15 == 0)
                 {
@@ -59,7 +59,7 @@ public sealed class OutageHistoryTests
                     network.Cut();
                 }
 
-                await site.PassAsync(0.1 * s_second);
+                await cluster.PassAsync(0.1 * s_second);
                 ready += instance.Get<SessionManager>().IsReady ? 0.1 * s_second : TimeSpan.Zero;
             }
 
@@ -68,17 +68,17 @@ public sealed class OutageHistoryTests
 
     [Fact]
     public Task Overlapping_causes_are_counted_once() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            var outages = new OutageHistory(site.Clock);
+            var outages = new OutageHistory(cluster.Clock);
             outages.EndIf(() => true);
-            long stalledAt = site.Clock.GetTimestamp();
+            long stalledAt = cluster.Clock.GetTimestamp();
 
-            await site.PassAsync(2 * s_second);
-            outages.Begin(site.Clock.GetTimestamp());
+            await cluster.PassAsync(2 * s_second);
+            outages.Begin(cluster.Clock.GetTimestamp());
             outages.Begin(stalledAt);
             outages.EndIf(() => false);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             outages.EndIf(() => true);
             outages.Begin(stalledAt);
             outages.EndIf(() => true);

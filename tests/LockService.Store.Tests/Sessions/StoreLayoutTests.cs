@@ -17,19 +17,19 @@ public sealed class StoreLayoutTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Instances_that_start_together_on_an_empty_store_write_the_layout_version(bool isRootMade) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             if (isRootMade)
             {
-                await site.Observer.CreateAsync(Root);
+                await cluster.Observer.CreateAsync(Root);
             }
 
-            Coordination[] instances = site.StartDistant(2, latencyMs: 1);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 1);
             Assert.Equal([null, null], await Task.WhenAll(instances.Select(instance => instance.Layout)));
             await Task.WhenAll(instances.Select(instance => instance.Counters.IncrementAsync("c", new IncrementOptions(), default)));
 
-            Assert.Equal("layout 5", await TextAsync(site));
-            Assert.Null(await site.Start().Layout);
+            Assert.Equal("layout 5", await TextAsync(cluster));
+            Assert.Null(await cluster.Start().Layout);
         });
 
     [Theory]
@@ -37,11 +37,11 @@ public sealed class StoreLayoutTests
     [InlineData("layout 6", "layout 6")]
     [InlineData("{}", "data of another program")]
     public Task Instance_rejects_a_store_with_another_layout_and_changes_nothing(string data, string found) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await site.Observer.CreateAsync(Root, Encoding.ASCII.GetBytes(data));
-            await site.Observer.CreateAsync($"{Root}/counters");
-            Coordination[] instances = [site.Start(), site.Start()];
+            await cluster.Observer.CreateAsync(Root, Encoding.ASCII.GetBytes(data));
+            await cluster.Observer.CreateAsync($"{Root}/counters");
+            Coordination[] instances = [cluster.Start(), cluster.Start()];
 
             StoreLayoutException?[] refusals = await Task.WhenAll(instances.Select(instance => instance.Layout));
 
@@ -54,52 +54,52 @@ public sealed class StoreLayoutTests
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 instances[0].Counters.IncrementAsync("c", new IncrementOptions(), default)
             );
-            await site.PassAsync(TimeSpan.FromMinutes(2));
-            Assert.Equal(["counters"], (await site.Observer.GetChildrenAsync(Root))!.Names);
+            await cluster.PassAsync(TimeSpan.FromMinutes(2));
+            Assert.Equal(["counters"], (await cluster.Observer.GetChildrenAsync(Root))!.Names);
             Assert.False(instances[0].Status.Connected);
         });
 
     [Fact]
     public Task Instance_that_starts_during_an_outage_checks_the_layout_after_connecting() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await site.Observer.CreateAsync(Root);
-            await site.Observer.CreateAsync($"{Root}/counters");
-            VirtualNetwork network = site.NewNetwork();
+            await cluster.Observer.CreateAsync(Root);
+            await cluster.Observer.CreateAsync($"{Root}/counters");
+            VirtualNetwork network = cluster.NewNetwork();
             network.Refuse(TimeSpan.FromSeconds(30));
-            Coordination instance = site.Start(network: network);
-            await site.PassAsync(TimeSpan.FromSeconds(29));
+            Coordination instance = cluster.Start(network: network);
+            await cluster.PassAsync(TimeSpan.FromSeconds(29));
             Assert.False(instance.Layout.IsCompleted);
 
-            await site.PassAsync(TimeSpan.FromSeconds(6));
+            await cluster.PassAsync(TimeSpan.FromSeconds(6));
 
             Assert.NotNull(await Eventually.CompletesAsync("the layout is known", instance.Layout));
         });
 
     [Fact]
     public Task Store_that_was_emptied_while_an_instance_ran_is_usable_by_the_next_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination one = site.Start();
+            Coordination one = cluster.Start();
             await one.Counters.IncrementAsync("c", new IncrementOptions(), default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-            await DeleteAsync(site, Root);
-            await site.PassAsync(TimeSpan.FromMinutes(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            await DeleteAsync(cluster, Root);
+            await cluster.PassAsync(TimeSpan.FromMinutes(2));
 
-            Assert.NotEmpty((await site.Observer.GetChildrenAsync(Root))!.Names);
-            Assert.Null(await site.Start().Layout);
+            Assert.NotEmpty((await cluster.Observer.GetChildrenAsync(Root))!.Names);
+            Assert.Null(await cluster.Start().Layout);
         });
 
-    private static async Task<string> TextAsync(VirtualSite site) =>
-        Encoding.ASCII.GetString((await site.Observer.GetDataAsync(Root))!.Data.Span);
+    private static async Task<string> TextAsync(VirtualCluster cluster) =>
+        Encoding.ASCII.GetString((await cluster.Observer.GetDataAsync(Root))!.Data.Span);
 
-    private static async Task DeleteAsync(VirtualSite site, string path)
+    private static async Task DeleteAsync(VirtualCluster cluster, string path)
     {
-        foreach (string name in (await site.Observer.GetChildrenAsync(path))!.Names)
+        foreach (string name in (await cluster.Observer.GetChildrenAsync(path))!.Names)
         {
-            await DeleteAsync(site, $"{path}/{name}");
+            await DeleteAsync(cluster, $"{path}/{name}");
         }
 
-        await site.Observer.DeleteAsync(path);
+        await cluster.Observer.DeleteAsync(path);
     }
 }

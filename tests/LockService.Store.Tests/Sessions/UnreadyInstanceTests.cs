@@ -24,27 +24,27 @@ public sealed class UnreadyInstanceTests
     [InlineData("rate limit")]
     [InlineData("stream")]
     public Task Wait_survives_an_election_and_ends_in_every_longer_outage(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             for (int outage = 0; outage < 2; outage++)
             {
                 Task waiting = WaitAsync(instance, kind, "name");
-                await site.PassAsync(3 * s_second);
+                await cluster.PassAsync(3 * s_second);
                 network.Stall(2 * s_second);
                 network.Cut();
-                await site.PassAsync(10 * s_second);
+                await cluster.PassAsync(10 * s_second);
                 Assert.False(waiting.IsCompleted, waiting.Exception?.ToString());
 
                 network.Refuse(20 * s_second);
                 network.Cut();
-                await site.PassAsync(11 * s_second);
+                await cluster.PassAsync(11 * s_second);
                 Assert.True(waiting.IsCompleted);
                 Exception? failure = waiting.Exception?.InnerException;
                 Assert.True(failure is DrainingException or OutcomeUnknownException or StoreUnavailableException, failure?.ToString());
                 await Assert.ThrowsAsync<DrainingException>(() => instance.Locks.ListenAsync("name", null, default));
-                await site.PassAsync(25 * s_second);
+                await cluster.PassAsync(25 * s_second);
             }
         });
 

@@ -42,9 +42,9 @@ public sealed class SweepErrorsTests
 
     [Fact]
     public Task Inaccessible_locks_do_not_stop_the_sweep_of_other_resources() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination gone = site.Start();
+            Coordination gone = cluster.Start();
             foreach (string name in (string[])["closed-1", "open-1", "closed-2", "open-2"])
             {
                 await TestInstances.GrantedAsync(gone.Locks.AcquireAsync(name, s_short, default));
@@ -52,27 +52,27 @@ public sealed class SweepErrorsTests
 
             await gone.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
             Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), default));
-            await AllowAsync(site, "closed-1", Permissions.None);
-            await AllowAsync(site, "closed-2", Permissions.None);
+            await AllowAsync(cluster, "closed-1", Permissions.None);
+            await AllowAsync(cluster, "closed-2", Permissions.None);
             await gone.DisposeAsync();
 
             var log = new FakeLogCollector();
-            await using var sweeping = new Coordination(site.Options(), site.Clock, log.NewFactory(typeof(Sweeps).FullName));
+            await using var sweeping = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory(typeof(Sweeps).FullName));
             // Wait for two sweeps: the one at start-up, and the next one after the default interval.
-            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 
-            Assert.Empty(await site.Observer.ContendersAsync("open-1"));
-            Assert.Empty(await site.Observer.ContendersAsync("open-2"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("open-1"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("open-2"));
             Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
             Assert.Equal(2, log.Count);
             Assert.All(log.GetSnapshot(), line => Assert.Contains("rejected 2 operations", line.Message, StringComparison.Ordinal));
             Assert.All(log.GetSnapshot(), line => Assert.Contains("the lock 'closed-", line.Message, StringComparison.Ordinal));
 
-            await AllowAsync(site, "closed-1", Permissions.All);
-            await AllowAsync(site, "closed-2", Permissions.All);
-            await site.PassAsync(TimeSpan.FromMinutes(1.1));
-            Assert.Empty(await site.Observer.ContendersAsync("closed-1"));
-            Assert.Empty(await site.Observer.ContendersAsync("closed-2"));
+            await AllowAsync(cluster, "closed-1", Permissions.All);
+            await AllowAsync(cluster, "closed-2", Permissions.All);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
+            Assert.Empty(await cluster.Observer.ContendersAsync("closed-1"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("closed-2"));
         });
 
     private static Task CompleteAsync(TaskCompletionSource step)
@@ -81,6 +81,6 @@ public sealed class SweepErrorsTests
         return step.Task;
     }
 
-    private static async Task AllowAsync(VirtualSite site, string name, Permissions permissions) =>
-        await site.Observer.SetAclAsync($"/lockservice/locks/{name}", [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
+    private static async Task AllowAsync(VirtualCluster cluster, string name, Permissions permissions) =>
+        await cluster.Observer.SetAclAsync($"/lockservice/locks/{name}", [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
 }

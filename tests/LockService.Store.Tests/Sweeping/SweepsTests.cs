@@ -16,9 +16,9 @@ public sealed class SweepsTests
 {
     [Fact]
     public Task Tombstones_are_deleted_while_the_queue_sweep_takes_minutes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination near = site.StartWithoutSweeps())
+            await using (Coordination near = cluster.StartWithoutSweeps())
             {
                 near.Get<SharedClock>().Start(() => true);
                 for (int queue = 0; queue < 4; queue++)
@@ -34,17 +34,17 @@ public sealed class SweepsTests
                 await near.Counters.RemoveAsync("c", StateCondition.None, default);
             }
 
-            site.StartDistant(1, latencyMs: 100);
-            await site.PassAsync(TimeSpan.FromMinutes(6));
+            cluster.StartDistant(1, latencyMs: 100);
+            await cluster.PassAsync(TimeSpan.FromMinutes(6));
 
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/counters/c"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/counters/c"));
         });
 
     [Fact]
     public Task Tombstones_with_long_names_are_deleted_although_requests_are_limited_to_256_KiB() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options =>
+            Coordination instance = cluster.Start(options =>
                 options with
                 {
                     OpenSession = session => options.OpenSession!(session with { MaxRequestBytes = 256 * 1024 }),
@@ -56,20 +56,25 @@ public sealed class SweepsTests
                 await instance.Counters.RemoveAsync(name, StateCondition.None, default);
             }
 
-            await site.PassAsync(TimeSpan.FromMinutes(6));
+            await cluster.PassAsync(TimeSpan.FromMinutes(6));
 
-            Assert.Equal(0, (await site.Observer.ExistsAsync("/lockservice/counters"))?.ChildCount);
+            Assert.Equal(0, (await cluster.Observer.ExistsAsync("/lockservice/counters"))?.ChildCount);
         });
 
     [Fact]
     public Task Orphaned_leases_expire_while_another_sweep_never_finishes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using var sweeping = new Coordination(site.Options(), site.Clock, NullLoggerFactory.Instance, runsBackgroundTasks: false);
-            sweeping.Get<Sweeps>().Add("a stuck sweep", stop => Task.Delay(Timeout.InfiniteTimeSpan, site.Clock, stop));
+            await using var sweeping = new Coordination(
+                cluster.Options(),
+                cluster.Clock,
+                NullLoggerFactory.Instance,
+                runsBackgroundTasks: false
+            );
+            sweeping.Get<Sweeps>().Add("a stuck sweep", stop => Task.Delay(Timeout.InfiniteTimeSpan, cluster.Clock, stop));
             sweeping.Lifecycle.StartBackgroundTasks();
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-            await using (Coordination gone = site.StartWithoutSweeps())
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            await using (Coordination gone = cluster.StartWithoutSweeps())
             {
                 var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
                 await TestInstances.GrantedAsync(gone.Locks.AcquireAsync("orphan", options, default));
@@ -77,9 +82,9 @@ public sealed class SweepsTests
                 Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), default));
             }
 
-            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 
-            Assert.Empty(await site.Observer.ContendersAsync("orphan"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("orphan"));
             Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
         });
 }

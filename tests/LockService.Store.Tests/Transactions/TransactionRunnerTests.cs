@@ -14,17 +14,18 @@ public sealed class TransactionRunnerTests
 {
     [Fact]
     public Task Read_only_transaction_pauses_between_attempts_until_its_deadline() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            await site.Start()
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await cluster
+                .Start()
                 .Configuration.PutAsync("key", new NewConfig("1"u8.ToArray(), "text/plain", "test", null), StateCondition.None, null);
 
             // Delete the znode that holds the key's value. Every attempt then finds the value missing, concludes that the key was replaced
             // concurrently, and retries.
-            string body = Assert.Single((await site.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
-            await site.Observer.DeleteAsync($"/lockservice/bodies/{body}", -1);
+            string body = Assert.Single((await cluster.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
+            await cluster.Observer.DeleteAsync($"/lockservice/bodies/{body}", -1);
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 instance.Transactions.RunAsync([], [new TransactionOperation.Read(ReadKind.Config, "key")], [], null, default)

@@ -40,9 +40,9 @@ public sealed class TurnTakingTests
     [InlineData("counter")]
     [InlineData("queue")]
     public Task Instances_at_1_4_and_4_ms_each_get_a_fifth_of_a_busy_resource_within_100_ms(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            List<double>[] latencies = await MeasureAsync(site, kind, roundTripsMs: [1, 4, 4], TimeSpan.FromMilliseconds(400));
+            List<double>[] latencies = await MeasureAsync(cluster, kind, roundTripsMs: [1, 4, 4], TimeSpan.FromMilliseconds(400));
 
             int total = latencies.Sum(instance => instance.Count);
             Assert.All(latencies, instance => Assert.InRange(instance.Count, total / 5, total));
@@ -53,9 +53,9 @@ public sealed class TurnTakingTests
     [InlineData("counter")]
     [InlineData("queue")]
     public Task Instance_ten_times_as_far_away_as_a_busy_one_is_not_starved(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            List<double>[] latencies = await MeasureAsync(site, kind, roundTripsMs: [4, 40], TimeSpan.FromSeconds(1));
+            List<double>[] latencies = await MeasureAsync(cluster, kind, roundTripsMs: [4, 40], TimeSpan.FromSeconds(1));
 
             Assert.InRange(latencies[1].Max(), 0, 20 * 40);
         });
@@ -64,44 +64,44 @@ public sealed class TurnTakingTests
     [InlineData(1)]
     [InlineData(1.2)]
     public Task Instance_at_a_server_that_is_not_slow_enough_to_leave_is_not_starved(double partOfLimit) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // A session stays slightly beyond the limit, because the comparison with other servers takes time too.
             double slowMs = partOfLimit * ZooKeeper.SlowServers.Limit.TotalMilliseconds;
 
             // An increment that misses its deadline throws.
-            List<double>[] latencies = await MeasureAsync(site, "counter", roundTripsMs: [20, slowMs], TimeSpan.FromSeconds(6));
+            List<double>[] latencies = await MeasureAsync(cluster, "counter", roundTripsMs: [20, slowMs], TimeSpan.FromSeconds(6));
 
             Assert.All(latencies, Assert.NotEmpty);
         });
 
     [Fact]
     public Task Turn_of_a_crashed_instance_times_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, latencyMs: 1);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 1);
             await instances[1].Counters.IncrementAsync("hot", new IncrementOptions(), default);
             var abandoned = new TurnNotice("/lockservice/counters/hot", "abc", TimeSpan.FromMilliseconds(200));
             Assert.True(await instances[0].Get<TurnTaking>().TrySendAsync([abandoned]));
-            await site.PassAsync(TimeSpan.FromMilliseconds(10));
-            TimeSpan began = site.Now;
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+            TimeSpan began = cluster.Now;
 
             await instances[1].Counters.IncrementAsync("hot", new IncrementOptions(), default);
 
-            Assert.InRange((site.Now - began).TotalMilliseconds, 180, 220);
+            Assert.InRange((cluster.Now - began).TotalMilliseconds, 180, 220);
         });
 
     /// <summary>Lets eight clients of each instance change one resource continuously.</summary>
     /// <returns>For each instance, the duration of each call in milliseconds.</returns>
-    private static async Task<List<double>[]> MeasureAsync(VirtualSite site, string kind, double[] roundTripsMs, TimeSpan duration)
+    private static async Task<List<double>[]> MeasureAsync(VirtualCluster cluster, string kind, double[] roundTripsMs, TimeSpan duration)
     {
-        Coordination[] instances = [.. roundTripsMs.Select(roundTrip => site.StartDistant(1, roundTrip / 2)[0])];
+        Coordination[] instances = [.. roundTripsMs.Select(roundTrip => cluster.StartDistant(1, roundTrip / 2)[0])];
         foreach (Coordination instance in instances)
         {
             await ChangeAsync(instance, kind);
         }
 
-        TimeSpan end = site.Now + duration;
+        TimeSpan end = cluster.Now + duration;
         return await Task.WhenAll(
             instances.Select(async instance =>
             {
@@ -113,11 +113,11 @@ public sealed class TurnTakingTests
 
         async Task CallAsync(Coordination instance, List<double> latencies)
         {
-            while (site.Now < end)
+            while (cluster.Now < end)
             {
-                TimeSpan began = site.Now;
+                TimeSpan began = cluster.Now;
                 await ChangeAsync(instance, kind);
-                latencies.Add((site.Now - began).TotalMilliseconds);
+                latencies.Add((cluster.Now - began).TotalMilliseconds);
             }
         }
     }
@@ -139,10 +139,10 @@ public sealed class TurnTakingTests
     [InlineData(2, 1)]
     [InlineData(3, 10)]
     public Task Instances_that_drain_one_queue_get_similar_shares(int count, double latencyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int messages = 200;
-            Coordination[] instances = site.StartDistant(count, latencyMs);
+            Coordination[] instances = cluster.StartDistant(count, latencyMs);
             for (int i = 0; i < messages; i += 100)
             {
                 await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
@@ -169,11 +169,11 @@ public sealed class TurnTakingTests
 
     [Fact]
     public Task No_consumer_of_a_long_queue_waits_for_1000_messages_of_the_other_consumers() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             const int messages = 2_600;
             const int consumers = 12;
-            Coordination[] instances = site.StartDistant(3, latencyMs: 1);
+            Coordination[] instances = cluster.StartDistant(3, latencyMs: 1);
             for (int i = 0; i < messages; i += 100)
             {
                 await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
@@ -201,10 +201,10 @@ public sealed class TurnTakingTests
         });
 
     private static Task ContendAsync(string kind, int count, double latencyMs, int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = site.StartDistant(count, latencyMs);
+            Coordination[] instances = cluster.StartDistant(count, latencyMs);
             int[] changes = new int[count];
 
             await Task.WhenAll(
@@ -213,7 +213,7 @@ public sealed class TurnTakingTests
                     .Select(async caller =>
                     {
                         Coordination instance = instances[caller % count];
-                        for (; site.Now < end; changes[caller % count]++)
+                        for (; cluster.Now < end; changes[caller % count]++)
                         {
                             await ChangeAsync(instance, kind);
                         }
@@ -227,10 +227,10 @@ public sealed class TurnTakingTests
     [InlineData(2, 0.2)]
     [InlineData(3, 2.5)]
     public Task Instance_that_also_runs_transactions_on_the_resource_is_not_starved(int count, double latencyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             TimeSpan end = TimeSpan.FromSeconds(1);
-            Coordination[] instances = site.StartDistant(count, latencyMs);
+            Coordination[] instances = cluster.StartDistant(count, latencyMs);
             int[] changes = new int[count];
             int committed = 0;
             TransactionOperation[] both =
@@ -243,7 +243,7 @@ public sealed class TurnTakingTests
                     .Range(0, 4)
                     .Select(async _ =>
                     {
-                        for (; site.Now < end; committed++)
+                        for (; cluster.Now < end; committed++)
                         {
                             await instances[0].Transactions.RunAsync([], both, [], null, default);
                         }
@@ -255,7 +255,7 @@ public sealed class TurnTakingTests
                     .Range(0, 8 * count)
                     .Select(async caller =>
                     {
-                        for (; site.Now < end; changes[caller % count]++)
+                        for (; cluster.Now < end; changes[caller % count]++)
                         {
                             await instances[caller % count].Counters.IncrementAsync("hot", new IncrementOptions(), default);
                         }

@@ -154,9 +154,9 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
         int instance = random.Next(caller.Count);
         return random.Next(100) switch
         {
-            < 10 => await _client.AcquireAsync(instance, wanted, patience: Between(random, 0, 300)),
-            < 13 => await _client.AcquireInsistentlyAsync(instance, wanted, patience: Between(random, 0, 100), _giveUp),
-            _ => await _client.AcquireAsync(instance, wanted, patience: null),
+            < 10 => await _client.AcquireAsync(instance, wanted, timeout: Between(random, 0, 300)),
+            < 13 => await _client.AcquireInsistentlyAsync(instance, wanted, timeout: Between(random, 0, 100), _giveUp),
+            _ => await _client.AcquireAsync(instance, wanted, timeout: null),
         };
     }
 

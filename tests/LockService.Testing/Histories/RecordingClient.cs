@@ -14,15 +14,15 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     /// <summary>Sends one acquire request.</summary>
     /// <param name="instance">The index of the instance to try first, modulo the number of instances.</param>
     /// <param name="wanted">The lock, mode, TTL and wait to request.</param>
-    /// <param name="patience">How long to wait before disconnecting, or null to wait for the response.</param>
-    public async Task<LockOperation> AcquireAsync(int instance, LockOperation wanted, TimeSpan? patience)
+    /// <param name="timeout">How long to wait before disconnecting, or null to wait for the response.</param>
+    public async Task<LockOperation> AcquireAsync(int instance, LockOperation wanted, TimeSpan? timeout)
     {
         wanted = Begin(instance, wanted);
         using var hangUp = new CancellationTokenSource();
         Task<Reply?> reply = caller.PostAsync(instance, Path(wanted), Body(wanted), key: null, wanted.Wait, hangUp.Token);
-        TimeSpan? hungUp = await HangUpAsync(reply, patience, hangUp);
-        Reply? answer = await reply;
-        return Record(wanted with { HungUp = answer is null ? hungUp : null }, answer);
+        TimeSpan? hungUp = await HangUpAsync(reply, timeout, hangUp);
+        Reply? response = await reply;
+        return Record(wanted with { HungUp = response is null ? hungUp : null }, response);
     }
 
     /// <summary>
@@ -31,19 +31,14 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     /// </summary>
     /// <param name="instance">The index of the instance to try first.</param>
     /// <param name="wanted">The lock, mode, TTL and wait to request.</param>
-    /// <param name="patience">How long to wait before disconnecting the first attempt.</param>
+    /// <param name="timeout">How long to wait before disconnecting the first attempt.</param>
     /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
-    public async Task<LockOperation> AcquireInsistentlyAsync(
-        int instance,
-        LockOperation wanted,
-        TimeSpan patience,
-        CancellationToken giveUp
-    )
+    public async Task<LockOperation> AcquireInsistentlyAsync(int instance, LockOperation wanted, TimeSpan timeout, CancellationToken giveUp)
     {
         wanted = Begin(instance, wanted);
         using var hangUp = new CancellationTokenSource();
         Task<Reply?> first = caller.PostAsync(instance, Path(wanted), Body(wanted), wanted.Owner, wanted.Wait, hangUp.Token);
-        await HangUpAsync(first, patience, hangUp);
+        await HangUpAsync(first, timeout, hangUp);
         Reply? reply = await first;
         while ((reply is null || ServiceCaller.NeedsRepetition(reply)) && !giveUp.IsCancellationRequested)
         {
@@ -103,9 +98,9 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         };
 
     /// <returns>When the client disconnected, or null if the response arrived first.</returns>
-    private async Task<TimeSpan?> HangUpAsync(Task<Reply?> reply, TimeSpan? patience, CancellationTokenSource hangUp)
+    private async Task<TimeSpan?> HangUpAsync(Task<Reply?> reply, TimeSpan? timeout, CancellationTokenSource hangUp)
     {
-        if (patience is { } limit && await Task.WhenAny(reply, Task.Delay(limit, TimeProvider.System)) != reply)
+        if (timeout is { } limit && await Task.WhenAny(reply, Task.Delay(limit, TimeProvider.System)) != reply)
         {
             TimeSpan hungUp = history.Now;
             await hangUp.CancelAsync();

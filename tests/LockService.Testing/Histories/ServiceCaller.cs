@@ -14,7 +14,7 @@ namespace LockService.Testing.Histories;
 public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
 {
     /// <summary>The request timeout, in addition to any wait that the request asks for.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan s_connectPause = TimeSpan.FromMilliseconds(50);
 
@@ -168,7 +168,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
 
     private async Task<Reply?> SendAsync(int instance, Func<HttpRequestMessage> create, TimeSpan wait, CancellationToken hangUp)
     {
-        using var late = new CancellationTokenSource(wait + s_patience, TimeProvider.System);
+        using var late = new CancellationTokenSource(wait + s_timeout, TimeProvider.System);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(late.Token, hangUp);
         try
         {

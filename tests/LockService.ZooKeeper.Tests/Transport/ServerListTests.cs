@@ -39,8 +39,8 @@ public sealed class ServerListTests
     [Fact]
     public void Host_name_is_resolved_again_in_every_round()
     {
-        var answers = new Queue<IPAddress>([s_one, s_two]);
-        ServerList servers = Servers("a:1", _ => [answers.Dequeue()]);
+        var responses = new Queue<IPAddress>([s_one, s_two]);
+        ServerList servers = Servers("a:1", _ => [responses.Dequeue()]);
 
         Assert.Equal(s_one, Next(servers).Server.EndPoint.Address);
         Assert.Equal(s_two, Next(servers).Server.EndPoint.Address);
@@ -90,23 +90,23 @@ public sealed class ServerListTests
     [Fact]
     public async Task Lookup_that_always_takes_longer_than_the_timeout_is_used_in_a_later_round()
     {
-        var answers = new SemaphoreSlim(0);
+        var responses = new SemaphoreSlim(0);
         int lookups = 0;
         ServerList servers = ImpatientServers("a:1", _ =>
         {
             Interlocked.Increment(ref lookups);
-            answers.Wait();
+            responses.Wait();
             return [s_one];
         });
         Assert.Throws<SocketException>(() => Next(servers));
         Assert.Throws<SocketException>(() => Next(servers));
         Assert.InRange(lookups, 0, 1);
 
-        answers.Release();
+        responses.Release();
 
-        // The next lookup hangs too, so only the late answer can supply the address.
-        await Eventually.TrueAsync("the late answer is used", () => Record.Exception(() => Next(servers)) is null);
-        answers.Release();
+        // The next lookup hangs too, so only the late response can supply the address.
+        await Eventually.TrueAsync("the late response is used", () => Record.Exception(() => Next(servers)) is null);
+        responses.Release();
     }
 
     [Fact]

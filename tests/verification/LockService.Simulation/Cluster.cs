@@ -34,7 +34,7 @@ internal sealed class Cluster
     {
         Random = random;
         RandomSource.Seeded = random;
-        Agenda = new Agenda(random)
+        Scheduler = new Scheduler(random)
         {
             Idle = SendWaiting,
             Lag = random.Next(3) switch
@@ -44,8 +44,8 @@ internal sealed class Cluster
                 _ => 0,
             },
         };
-        _journal = text is null ? null : new Journal(Agenda, text);
-        Outside = new Machine(Agenda, random);
+        _journal = text is null ? null : new Journal(Scheduler, text);
+        Outside = new Machine(Scheduler, random);
         Drift = random.Next(3) switch
         {
             0 => 0.01,
@@ -66,7 +66,7 @@ internal sealed class Cluster
             PageEntries = random.Next(2, 5),
         };
         Server = new SimulatedServer(
-            Agenda,
+            Scheduler,
             random,
             new EmbeddedStoreOptions
             {
@@ -87,12 +87,12 @@ internal sealed class Cluster
             Start(i);
         }
 
-        Caller = new Caller(Agenda, Outside, () => Instances) { Latency = () => Milliseconds(0.05, 1) };
+        Caller = new Caller(Scheduler, Outside, () => Instances) { Latency = () => Milliseconds(0.05, 1) };
     }
 
     internal Random Random { get; }
 
-    internal Agenda Agenda { get; }
+    internal Scheduler Scheduler { get; }
 
     /// <summary>The machine on which the clients run. Its clock is exact.</summary>
     internal Machine Outside { get; }
@@ -143,7 +143,7 @@ internal sealed class Cluster
             return;
         }
 
-        var machine = new Machine(Agenda, Random, 1 + (Drift * ((2 * Random.NextDouble()) - 1)));
+        var machine = new Machine(Scheduler, Random, 1 + (Drift * ((2 * Random.NextDouble()) - 1)));
         string name = $"instance {place}.{Started.Count}";
         var sessions = new List<SimulatedSession>();
         CoordinationOptions options = Options with
@@ -184,7 +184,7 @@ internal sealed class Cluster
     {
         SimulatedSession? session = null;
         session = new SimulatedSession(options, machine, Random, arrived => new Connection(
-            Agenda,
+            Scheduler,
             Server,
             machine,
             () => Distance + SlowNetwork + Milliseconds(0.05, 0.6),

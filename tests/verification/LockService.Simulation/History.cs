@@ -38,9 +38,9 @@ internal sealed class History
 
     internal int Faults => _faults.Times.Count;
 
-    internal TimeSpan Time => new(_cluster.Agenda.Now);
+    internal TimeSpan Time => new(_cluster.Scheduler.Now);
 
-    internal long Steps => _cluster.Agenda.Steps;
+    internal long Steps => _cluster.Scheduler.Steps;
 
     /// <summary>Runs the history to completion.</summary>
     /// <returns>The checkers' reports.</returns>
@@ -48,12 +48,12 @@ internal sealed class History
     {
         try
         {
-            await _cluster.Agenda.RunAsync(SimulateAsync);
+            await _cluster.Scheduler.RunAsync(SimulateAsync);
             return
             [
                 .. _workloads.SelectMany(workload => workload.Check(_faults.Times)),
                 ReplayChecker.Check(_cluster.Server.Witness.Transactions),
-                new CheckReport("answers", _cluster.Caller.Unexpected, new Dictionary<string, double>()),
+                new CheckReport("responses", _cluster.Caller.Unexpected, new Dictionary<string, double>()),
                 new CheckReport("convergence", _left, new Dictionary<string, double>()),
             ];
         }

@@ -11,16 +11,18 @@ namespace LockService.Simulation;
 /// A human-readable trace of one simulated run: ZooKeeper traffic, faults, log messages and client results. The same seed produces the same
 /// text.
 /// </summary>
-internal sealed class Journal(Agenda agenda, TextWriter text)
+internal sealed class Journal(Scheduler scheduler, TextWriter text)
 {
     internal void Write(string who, string what) =>
-        text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{new TimeSpan(agenda.Now).TotalMilliseconds, 12:F3} {who}: {what}"));
+        text.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{new TimeSpan(scheduler.Now).TotalMilliseconds, 12:F3} {who}: {what}")
+        );
 
     /// <summary>Records a frame that reached the server. Null means that the connection closed.</summary>
     internal void Asked(string who, byte[]? frame) => Write(who, $"-> {(frame is null ? "(closed)" : Request(frame))}");
 
     /// <summary>Records a frame that reached a session. Null means that the connection closed.</summary>
-    internal void Answered(string who, byte[]? frame) => Write(who, $"<- {(frame is null ? "(closed)" : Answer(frame))}");
+    internal void Answered(string who, byte[]? frame) => Write(who, $"<- {(frame is null ? "(closed)" : Response(frame))}");
 
     private static string Request(byte[] frame)
     {
@@ -68,7 +70,7 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
     private static string Text(in WriteRequest change) =>
         $"{change.Path} {change.Version}{(change.Data is [(byte)'{', ..] data ? $" {Encoding.UTF8.GetString(data)}" : "")}";
 
-    private static string Answer(byte[] frame)
+    private static string Response(byte[] frame)
     {
         var reader = new JuteReader(frame);
         int xid = reader.ReadInt();

@@ -25,7 +25,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
                 {
                     for (int i = 0; i < 15; i++)
                     {
-                        Answer grant = await AcquireAsync(client, name);
+                        Response grant = await AcquireAsync(client, name);
                         witness.Enter(grant.Number("fencingToken"));
                         await Task.Yield();
                         witness.Leave();
@@ -59,13 +59,13 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     {
         string name = $"{library}-shared";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: true));
-        Answer reader = await AcquireAsync(0, name, mode: "shared");
-        Answer refused = await clients.Cluster.Two.PostAsync($"/v1/locks/{name}/acquire", new { });
+        Response reader = await AcquireAsync(0, name, mode: "shared");
+        Response refused = await clients.Cluster.Two.PostAsync($"/v1/locks/{name}/acquire", new { });
         Assert.Equal((HttpStatusCode.Conflict, 2), (refused.Status, refused.Json["holders"]!.AsArray().Count));
 
         Task<bool> writer = clients[library].AcquireAsync(1, PathOf(name), shared: false);
         await QueueIsAsync(name, 1);
-        Task<Answer> last = AcquireAsync(1, name);
+        Task<Response> last = AcquireAsync(1, name);
         await QueueIsAsync(name, 2);
         await clients[library].ReleaseAsync(0);
         await HoldersAreAsync(name, 1);
@@ -82,7 +82,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     public async Task Bridged_waiter_is_visible_and_gets_the_lock_when_the_lease_is_released(string library)
     {
         string name = $"{library}-released";
-        Answer grant = await AcquireAsync(0, name);
+        Response grant = await AcquireAsync(0, name);
         Task<bool> bridged = clients[library].AcquireAsync(0, PathOf(name), shared: false);
         string waiter = (string)(await QueueIsAsync(name, 1)).Json["waiters"]![0]!["owner"]!;
         Assert.NotEmpty(waiter);
@@ -100,11 +100,11 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     public async Task Bridged_waiter_gets_the_lock_when_the_lease_expires(string library)
     {
         string name = $"{library}-expired";
-        Answer grant = await AcquireAsync(0, name, ttlMs: 10_000);
+        Response grant = await AcquireAsync(0, name, ttlMs: 10_000);
 
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
 
-        Answer renewed = await clients.Cluster.One.PostAsync($"/v1/locks/{name}/renew", new { leaseId = grant.Text("leaseId") });
+        Response renewed = await clients.Cluster.One.PostAsync($"/v1/locks/{name}/renew", new { leaseId = grant.Text("leaseId") });
         Assert.Equal(HttpStatusCode.Gone, renewed.Status);
         await clients[library].ReleaseAsync(0);
     }
@@ -114,7 +114,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     {
         string name = $"{library}-given";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
-        Task<Answer> waiter = AcquireAsync(0, name);
+        Task<Response> waiter = AcquireAsync(0, name);
         await QueueIsAsync(name, 1);
 
         await clients[library].ReleaseAsync(0);
@@ -128,7 +128,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         string name = $"{library}-died";
         await using IBridgedClient dying = clients.StartNew(library);
         Assert.True(await dying.AcquireAsync(0, PathOf(name), shared: false));
-        Task<Answer> waiter = AcquireAsync(0, name);
+        Task<Response> waiter = AcquireAsync(0, name);
         await QueueIsAsync(name, 1);
 
         dying.Kill();
@@ -143,10 +143,10 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
     public async Task A_bridged_reader_is_served_before_a_writer_that_came_after_it(string library)
     {
         string name = $"{library}-order";
-        Answer first = await AcquireAsync(0, name);
+        Response first = await AcquireAsync(0, name);
         Task<bool> reader = clients[library].AcquireAsync(0, PathOf(name), shared: true);
         await QueueIsAsync(name, 1);
-        Task<Answer> second = AcquireAsync(0, name);
+        Task<Response> second = AcquireAsync(0, name);
         await QueueIsAsync(name, 2);
 
         await ReleaseAsync(1, name, first);
@@ -159,9 +159,9 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
 
     private static string PathOf(string name) => $"/app/locks/{name}";
 
-    private async Task<Answer> AcquireAsync(int instance, string name, string mode = "exclusive", int ttlMs = 60_000)
+    private async Task<Response> AcquireAsync(int instance, string name, string mode = "exclusive", int ttlMs = 60_000)
     {
-        Answer grant = await clients
+        Response grant = await clients
             .Cluster[instance]
             .PostAsync(
                 $"/v1/locks/{name}/acquire",
@@ -176,21 +176,21 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         return grant;
     }
 
-    private async Task ReleaseAsync(int instance, string name, Answer grant)
+    private async Task ReleaseAsync(int instance, string name, Response grant)
     {
-        Answer released = await clients.Cluster[instance].PostAsync($"/v1/locks/{name}/release", new { leaseId = grant.Text("leaseId") });
+        Response released = await clients.Cluster[instance].PostAsync($"/v1/locks/{name}/release", new { leaseId = grant.Text("leaseId") });
         Assert.True(released.Status == HttpStatusCode.NoContent, released.ToString());
     }
 
-    private Task<Answer> QueueIsAsync(string name, int length) =>
+    private Task<Response> QueueIsAsync(string name, int length) =>
         StateIsAsync(name, $"{length} wait for '{name}'", state => state.Number("queueLength") == length);
 
-    private Task<Answer> HoldersAreAsync(string name, int count) =>
+    private Task<Response> HoldersAreAsync(string name, int count) =>
         StateIsAsync(name, $"{count} hold '{name}'", state => state.Json["holders"]!.AsArray().Count == count);
 
-    private async Task<Answer> StateIsAsync(string name, string reason, Func<Answer, bool> condition)
+    private async Task<Response> StateIsAsync(string name, string reason, Func<Response, bool> condition)
     {
-        Answer state = null!;
+        Response state = null!;
         await Eventually.TrueAsync(reason, async () => condition(state = await clients.Cluster.Two.GetAsync($"/v1/locks/{name}")));
         return state;
     }

@@ -19,7 +19,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
         (await PutAsync(_name, body, declared)).EnsureSuccessStatusCode();
 
         JsonNode item = (await fixture.Caller.GetAsync($"/v1/config?values=true&prefix={_name}")).Expect(200).Json["items"]![0]!;
-        Answer read = (await fixture.Caller.PostAsync("/v1/transactions", $$"""{"then":[{"read":{"config":"{{_name}}" } }]}""")).Expect(
+        Response read = (await fixture.Caller.PostAsync("/v1/transactions", $$"""{"then":[{"read":{"config":"{{_name}}" } }]}""")).Expect(
             200
         );
 
@@ -54,7 +54,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
         string? next = "";
         while (next is not null)
         {
-            Answer page = (await fixture.Caller.GetAsync($"/v1/config?values=true&prefix={_name}&after={next}")).Expect(200);
+            Response page = (await fixture.Caller.GetAsync($"/v1/config?values=true&prefix={_name}&after={next}")).Expect(200);
             Assert.InRange(page.Body.Length, 1, 4 * 1024 * 1024);
             listed.AddRange(page.Json["items"]!.AsArray().Select(item => (string)item!["key"]!));
             next = (string?)page.Json["next"];
@@ -68,7 +68,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     {
         (await PutAsync(_name, "<script>alert(1)</script>"u8.ToArray(), "text/html")).EnsureSuccessStatusCode();
 
-        Answer got = (await fixture.Caller.GetAsync($"/v1/config/{_name}")).Expect(200);
+        Response got = (await fixture.Caller.GetAsync($"/v1/config/{_name}")).Expect(200);
 
         Assert.Equal(("sandbox", "nosniff"), (got.Headers["Content-Security-Policy"], got.Headers["X-Content-Type-Options"]));
     }
@@ -78,9 +78,9 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     [InlineData("identity", HttpStatusCode.Created)]
     public async Task Body_with_a_content_encoding_is_rejected(string encoding, HttpStatusCode status)
     {
-        using HttpResponseMessage answer = await PutAsync(_name, "1"u8.ToArray(), encoding: encoding);
+        using HttpResponseMessage response = await PutAsync(_name, "1"u8.ToArray(), encoding: encoding);
 
-        Assert.Equal(status, answer.StatusCode);
+        Assert.Equal(status, response.StatusCode);
     }
 
     private async Task<HttpResponseMessage> PutAsync(string key, byte[] body, string? type = null, string? encoding = null)

@@ -18,7 +18,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
         string old = (await fixture.Caller.GetAsync($"{_path}?version=1")).Expect(200).Headers["ETag"];
 
         Assert.NotEqual(present, old);
-        Answer known = (await fixture.Caller.GetAsync($"{_path}?version=1", ("If-None-Match", old))).Expect(304);
+        Response known = (await fixture.Caller.GetAsync($"{_path}?version=1", ("If-None-Match", old))).Expect(304);
         Assert.Equal(old, known.Headers["ETag"]);
         (await fixture.Caller.GetAsync($"{_path}?version=2", ("If-None-Match", old))).Expect(200);
         (await fixture.Caller.GetAsync(_path, ("If-None-Match", old))).Expect(200);
@@ -57,7 +57,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
         await PutAsync("0");
         (await fixture.Caller.GetAsync(_path, ("If-None-Match", "*"))).Expect(304);
 
-        Task<Answer> poll = fixture.Caller.GetAsync($"{_path}?waitMs=600000", ("If-None-Match", "*"));
+        Task<Response> poll = fixture.Caller.GetAsync($"{_path}?waitMs=600000", ("If-None-Match", "*"));
         int changes = 0;
         await Eventually.TrueAsync("the change is returned", async () =>
         {
@@ -81,7 +81,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
         (await RollBackAsync(("If-Match", second))).Expect(200);
         Assert.Equal("1", (await fixture.Caller.GetAsync(_path)).Expect(200).Body);
 
-        Task<Answer> RollBackAsync((string, string) condition) =>
+        Task<Response> RollBackAsync((string, string) condition) =>
             fixture.Caller.PostAsync($"{_path}/rollback", """{"version":1}""", condition);
     }
 
@@ -90,7 +90,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     {
         string prefix = _path[(_path.LastIndexOf('/') + 1)..];
         string first = await PutAsync("1");
-        Answer list = (await fixture.Caller.GetAsync($"/v1/config?prefix={prefix}")).Expect(200);
+        Response list = (await fixture.Caller.GetAsync($"/v1/config?prefix={prefix}")).Expect(200);
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"/v1/config?prefix={prefix}");
         ReceivedEvent present = await events.NextAsync();
 
@@ -102,8 +102,8 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
 
     private async Task<string> PutAsync(string body, params (string Name, string Value)[] headers)
     {
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Put, _path, body, headers);
-        Assert.True(answer.Status is HttpStatusCode.OK or HttpStatusCode.Created, answer.ToString());
-        return answer.Headers["ETag"];
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Put, _path, body, headers);
+        Assert.True(response.Status is HttpStatusCode.OK or HttpStatusCode.Created, response.ToString());
+        return response.Headers["ETag"];
     }
 }

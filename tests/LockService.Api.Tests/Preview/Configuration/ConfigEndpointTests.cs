@@ -13,8 +13,8 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Value_is_returned_exactly_as_stored()
     {
-        Answer created = (await PutAsync("""{ "a":1 }""", "?comment=first")).Expect(201);
-        Answer changed = (await PutAsync("<a/>", "", ("Content-Type", "text/xml; charset=utf-8"))).Expect(200);
+        Response created = (await PutAsync("""{ "a":1 }""", "?comment=first")).Expect(201);
+        Response changed = (await PutAsync("<a/>", "", ("Content-Type", "text/xml; charset=utf-8"))).Expect(200);
 
         Assert.Equal(
             ["key", "version", "size", "contentType", "modifiedAt", "modifiedBy", "comment"],
@@ -25,10 +25,10 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
             (created.Text("key"), created.Number("version"), created.Number("size"), created.Text("contentType"), created.Text("comment"))
         );
         Assert.NotEqual(created.Headers["ETag"], changed.Headers["ETag"]);
-        Answer got = (await fixture.Caller.GetAsync(Path)).Expect(200);
+        Response got = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.Equal(("<a/>", "text/xml; charset=utf-8", "2"), (got.Body, got.Headers["Content-Type"], got.Headers["X-Config-Version"]));
         Assert.Equal(changed.Headers["ETag"], got.Headers["ETag"]);
-        Answer old = (await fixture.Caller.GetAsync($"{Path}?version=1")).Expect(200);
+        Response old = (await fixture.Caller.GetAsync($"{Path}?version=1")).Expect(200);
         Assert.Equal(("""{ "a":1 }""", "1"), (old.Body, old.Headers["X-Config-Version"]));
     }
 
@@ -40,7 +40,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     {
         (await PutAsync(body)).Expect(201);
 
-        Answer got = (await fixture.Caller.GetAsync(Path)).Expect(200);
+        Response got = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.Equal((body, type), (got.Body, got.Headers["Content-Type"]));
     }
 
@@ -63,15 +63,15 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     public async Task Long_poll_returns_the_next_change_or_304()
     {
         string tag = (await PutAsync("1")).Expect(201).Headers["ETag"];
-        Answer same = (await fixture.Caller.GetAsync($"{Path}?waitMs=10", ("If-None-Match", tag))).Expect(304);
-        Task<Answer> poll = fixture.Caller.GetAsync($"{Path}?waitMs=600000", ("If-None-Match", tag));
+        Response same = (await fixture.Caller.GetAsync($"{Path}?waitMs=10", ("If-None-Match", tag))).Expect(304);
+        Task<Response> poll = fixture.Caller.GetAsync($"{Path}?waitMs=600000", ("If-None-Match", tag));
         (await PutAsync("2")).Expect(200);
 
-        Answer news = (await poll).Expect(200);
+        Response news = (await poll).Expect(200);
 
         Assert.Equal((tag, ""), (same.Headers["ETag"], same.Body));
         Assert.Equal("2", news.Body);
-        Task<Answer> removal = fixture.Caller.GetAsync($"{Path}?waitMs=600000", ("If-None-Match", news.Headers["ETag"]));
+        Task<Response> removal = fixture.Caller.GetAsync($"{Path}?waitMs=600000", ("If-None-Match", news.Headers["ETag"]));
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Path, null)).Expect(204);
         (await removal).ExpectProblem(404, "not-found");
     }
@@ -85,7 +85,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
         Assert.Equal(3, (await fixture.Caller.PostAsync($"{Path}/rollback", """{"version":1}""")).Expect(200).Number("version"));
 
         Assert.Equal("1", (await fixture.Caller.GetAsync(Path)).Expect(200).Body);
-        Answer history = (await fixture.Caller.GetAsync($"{Path}/history")).Expect(200);
+        Response history = (await fixture.Caller.GetAsync($"{Path}/history")).Expect(200);
         Assert.Equal([3, 2, 1], history.Json["items"]!.AsArray().Select(item => (int)item!["version"]!));
         Assert.Equal("start", (string)history.Json["items"]![2]!["comment"]!);
         (await fixture.Caller.PostAsync($"{Path}/rollback", """{"version":9}""")).ExpectProblem(404, "not-found");
@@ -100,8 +100,8 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
         using var bytes = new ByteArrayContent([0xff, 0x00]);
         using HttpResponseMessage put = await fixture.Service.Http.PutAsync($"{Path}.c", bytes);
 
-        Answer plain = (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&limit=2")).Expect(200);
-        Answer full = (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&values=true")).Expect(200);
+        Response plain = (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&limit=2")).Expect(200);
+        Response full = (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&values=true")).Expect(200);
 
         Assert.Equal((2, $"{_name}.b"), (plain.Json["items"]!.AsArray().Count, plain.Text("next")));
         Assert.False(plain.Json["items"]![0]!.AsObject().ContainsKey("value"));
@@ -134,7 +134,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
         using var http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { BaseAddress = fixture.Service.Address };
         var caller = new Caller(http);
 
-        Answer head = (await caller.SendAsync(HttpMethod.Head, "/v1/config", null, ("Accept", "text/event-stream"))).Expect(200);
+        Response head = (await caller.SendAsync(HttpMethod.Head, "/v1/config", null, ("Accept", "text/event-stream"))).Expect(200);
 
         Assert.Equal("text/event-stream", head.Headers["Content-Type"]);
         (await Eventually.CompletesAsync("the first request has ended", caller.GetAsync("/v1/config"))).Expect(200);
@@ -157,15 +157,15 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     public async Task Value_is_limited_to_512_KiB()
     {
         string largest = string.Concat(Enumerable.Range(0, 512).Select(i => $"{i:D1024}"));
-        Answer rejected = (await PutAsync(largest + "x")).ExpectProblem(413, "too-large");
+        Response rejected = (await PutAsync(largest + "x")).ExpectProblem(413, "too-large");
         Assert.Matches("512 KiB.*store a reference", rejected.Text("detail"));
         (await fixture.Caller.GetAsync(Path)).Expect(404);
 
         Assert.Equal(512 * 1024, (await PutAsync(largest)).Expect(201).Number("size"));
-        Answer read = (await fixture.Caller.GetAsync(Path)).Expect(200);
+        Response read = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.True(largest == read.Body, "the value differs from what was stored");
         (await fixture.Caller.GetAsync(Path, ("If-None-Match", read.Headers["ETag"]))).Expect(304);
-        Answer head = (await fixture.Caller.SendAsync(HttpMethod.Head, Path, null)).Expect(200);
+        Response head = (await fixture.Caller.SendAsync(HttpMethod.Head, Path, null)).Expect(200);
         Assert.Equal($"{512 * 1024}", head.Headers["Content-Length"]);
     }
 
@@ -187,7 +187,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
         );
 
     /// <summary>Sends a PUT without a content type, as curl -T does, unless one is given in the headers.</summary>
-    private Task<Answer> PutAsync(string body, string query = "", params (string Name, string Value)[] headers) =>
+    private Task<Response> PutAsync(string body, string query = "", params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(
             HttpMethod.Put,
             Path + query,

@@ -11,20 +11,22 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Join_returns_the_documented_fields_and_the_member_is_visible()
     {
-        Answer joined = (await PostAsync("join", """{"member":"worker-3","data":{"at":[1,null]},"weight":2,"ttlMs":45000}""")).Expect(200);
+        Response joined = (await PostAsync("join", """{"member":"worker-3","data":{"at":[1,null]},"weight":2,"ttlMs":45000}""")).Expect(
+            200
+        );
 
         Assert.Equal(
             ["name", "member", "generation", "leaseId", "fencingToken", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
             joined.Json.Select(member => member.Key)
         );
         Assert.Equal(("worker-3", 45_000), (joined.Text("member"), joined.Number("ttlMs")));
-        Answer state = (await fixture.Caller.GetAsync(_group)).Expect(200);
+        Response state = (await fixture.Caller.GetAsync(_group)).Expect(200);
         Assert.Equal(["name", "generation", "members"], state.Json.Select(member => member.Key));
         Assert.Equal(joined.Number("generation"), state.Number("generation"));
         JsonObject member = Assert.Single(state.Json["members"]!.AsArray())!.AsObject();
         Assert.Equal(["member", "data", "weight", "joinedAt", "remainingMs"], member.Select(property => property.Key));
         Assert.Equal(("""{"at":[1,null]}""", 2), (member["data"]!.ToJsonString(), (int)member["weight"]!));
-        Answer lease = (await fixture.Caller.GetAsync($"/v1/leases/{joined.Text("leaseId")}")).Expect(200);
+        Response lease = (await fixture.Caller.GetAsync($"/v1/leases/{joined.Text("leaseId")}")).Expect(200);
         Assert.Equal(("group", "worker-3"), (lease.Text("kind"), lease.Text("owner")));
     }
 
@@ -33,9 +35,9 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     {
         string lease = (await PostAsync("join", """{"member":"a","data":1}""")).Expect(200).Text("leaseId");
 
-        Answer renewed = (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","ttlMs":60000,"data":"new"}""")).Expect(200);
+        Response renewed = (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","ttlMs":60000,"data":"new"}""")).Expect(200);
         (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","data":null}""")).Expect(200);
-        Answer state = (await fixture.Caller.GetAsync(_group)).Expect(200);
+        Response state = (await fixture.Caller.GetAsync(_group)).Expect(200);
         (await PostAsync("leave", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
 
         Assert.Equal(60_000, renewed.Number("ttlMs"));
@@ -62,18 +64,18 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         (await RemoveAsync("?member=a")).ExpectProblem(404, "not-found");
         (await RemoveAsync("")).ExpectProblem(400, "invalid-request").ExpectErrors("member");
 
-        Task<Answer> RemoveAsync(string query) => fixture.Caller.SendAsync(HttpMethod.Delete, _group + query, null);
+        Task<Response> RemoveAsync(string query) => fixture.Caller.SendAsync(HttpMethod.Delete, _group + query, null);
     }
 
     [Fact]
     public async Task Get_waits_for_a_member_count_or_a_change()
     {
-        Answer first = (await PostAsync("join", """{"member":"a"}""")).Expect(200);
-        Answer few = await fixture.Caller.GetAsync($"{_group}?members=2&waitMs=100");
-        Task<Answer> two = fixture.Caller.GetAsync($"{_group}?members=2&waitMs=60000");
-        Task<Answer> later = fixture.Caller.GetAsync($"{_group}?after={first.Number("generation")}&waitMs=60000");
+        Response first = (await PostAsync("join", """{"member":"a"}""")).Expect(200);
+        Response few = await fixture.Caller.GetAsync($"{_group}?members=2&waitMs=100");
+        Task<Response> two = fixture.Caller.GetAsync($"{_group}?members=2&waitMs=60000");
+        Task<Response> later = fixture.Caller.GetAsync($"{_group}?after={first.Number("generation")}&waitMs=60000");
 
-        Answer second = (await PostAsync("join", """{"member":"b"}""")).Expect(200);
+        Response second = (await PostAsync("join", """{"member":"b"}""")).Expect(200);
 
         few.ExpectProblem(409, "too-few-members");
         Assert.Equal("a", (string)Assert.Single(few.Json["present"]!.AsArray())!);
@@ -88,14 +90,14 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         string a = (await PostAsync("join", """{"member":"a"}""")).Expect(200).Text("leaseId");
         string b = (await PostAsync("join", """{"member":"b"}""")).Expect(200).Text("leaseId");
 
-        Answer all = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
+        Response all = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
         (await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":2}""")).Expect(200);
-        Answer told = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
+        Response told = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
         (
             await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2,"released":{{told.Json["revoked"]!.ToJsonString()}}}""")
         ).Expect(200);
-        Answer other = (await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":2}""")).Expect(200);
-        Answer refused = await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":3}""");
+        Response other = (await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":2}""")).Expect(200);
+        Response refused = await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":3}""");
 
         Assert.Equal(["generation", "partitions", "assigned", "revoked", "syncAfterMs"], all.Json.Select(member => member.Key));
         Assert.Equal(["partition", "fencingToken"], all.Json["assigned"]![0]!.AsObject().Select(member => member.Key));
@@ -143,7 +145,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("assignment", """{"leaseId":"x","partitions":1,"released":[null]}""", "released[0]")]
     public async Task Invalid_request_is_rejected_and_changes_nothing(string verb, string body, string member)
     {
-        Answer refused = await PostAsync(verb, body);
+        Response refused = await PostAsync(verb, body);
 
         refused.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
@@ -156,7 +158,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("assignment", """{"leaseId":"x"}""", "partitions is required")]
     public async Task Non_numeric_value_is_reported_as_a_type_error(string verb, string body, string sentence)
     {
-        Answer refused = await PostAsync(verb, body);
+        Response refused = await PostAsync(verb, body);
 
         Assert.StartsWith(sentence, refused.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
     }
@@ -169,5 +171,5 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     public async Task Invalid_query_is_rejected(string query) =>
         (await fixture.Caller.GetAsync(_group + query)).ExpectProblem(400, "invalid-request");
 
-    private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_group}/{verb}", body);
+    private Task<Response> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_group}/{verb}", body);
 }

@@ -10,9 +10,9 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task First_client_becomes_the_loader_and_the_others_get_its_value()
     {
-        Answer loader = (await GetAsync("""{"ttlMs":60000}""")).Expect(200);
-        Task<Answer> waiting = GetAsync("""{"waitMs":600000}""");
-        Answer refused = await GetAsync("""{"waitMs":0}""");
+        Response loader = (await GetAsync("""{"ttlMs":60000}""")).Expect(200);
+        Task<Response> waiting = GetAsync("""{"waitMs":600000}""");
+        Response refused = await GetAsync("""{"waitMs":0}""");
 
         (await PutAsync($$"""{"leaseId":"{{loader.Text("leaseId")}}","value":{"a":[1,null] } }""")).Expect(204);
 
@@ -23,7 +23,7 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
         Assert.Equal((_key, "loader", 60_000), (loader.Text("key"), loader.Text("role"), loader.Number("ttlMs")));
         refused.ExpectProblem(409, "not-loaded");
         Assert.Equal(("1", 1_000), (refused.Headers["Retry-After"], refused.Number("retryAfterMs")));
-        foreach (Answer reader in new[] { await waiting, await GetAsync() })
+        foreach (Response reader in new[] { await waiting, await GetAsync() })
         {
             Assert.Equal(["key", "role", "value", "ageMs"], reader.Expect(200).Json.Select(member => member.Key));
             Assert.Equal(("reader", """{"a":[1,null]}"""), (reader.Text("role"), reader.Json["value"]!.ToJsonString()));
@@ -39,7 +39,7 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
 
         (await PutAsync($$"""{"leaseId":"{{lease}}","value":null}""")).Expect(204);
 
-        Answer reader = (await GetAsync()).Expect(200);
+        Response reader = (await GetAsync()).Expect(200);
         Assert.True(reader.Json.ContainsKey("value"));
         Assert.Null(reader.Json["value"]);
     }
@@ -65,7 +65,7 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
     [InlineData("""{"leaseId":"x","value":1,"ttlMs":0}""", "ttlMs")]
     public async Task Invalid_request_is_rejected(string body, string member)
     {
-        Answer refused = await PutAsync(body);
+        Response refused = await PutAsync(body);
 
         refused.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
@@ -80,9 +80,9 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
         (await PutAsync($$"""{"leaseId":"{{lease}}","value":"{{new string('x', (256 * 1024) - 2)}}"}""")).Expect(204);
     }
 
-    private Task<Answer> GetAsync(string? body = null) => fixture.Caller.PostAsync($"/v1/once/{_key}", body);
+    private Task<Response> GetAsync(string? body = null) => fixture.Caller.PostAsync($"/v1/once/{_key}", body);
 
-    private Task<Answer> PutAsync(string body) => fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/once/{_key}", body);
+    private Task<Response> PutAsync(string body) => fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/once/{_key}", body);
 
-    private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"/v1/once/{_key}/{verb}", body);
+    private Task<Response> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"/v1/once/{_key}/{verb}", body);
 }

@@ -12,7 +12,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Take_reports_the_remaining_tokens_in_the_body_and_the_RateLimit_headers()
     {
-        Answer taken = (await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""")).Expect(200);
+        Response taken = (await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""")).Expect(200);
 
         Assert.Equal(["name", "allowed", "remaining", "retryAfterMs", "resetMs"], taken.Json.Select(member => member.Key));
         Assert.Equal((_name, 7, 0), (taken.Text("name"), taken.Number("remaining"), taken.Number("retryAfterMs")));
@@ -27,7 +27,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     {
         (await TakeAsync("""{"cost":8,"limit":10,"windowMs":86400000}""")).Expect(200);
 
-        Answer rejected = await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""");
+        Response rejected = await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""");
 
         rejected.ExpectProblem(429, "rate-limited");
         Assert.Equal((_name, 2), (rejected.Text("name"), rejected.Number("remaining")));
@@ -46,10 +46,10 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         (await TakeAsync("""{"limit":100,"windowMs":86400000}""")).Expect(200);
         (await fixture.Caller.PostAsync($"/v1/rate-limits/{other}/take", """{"limit":10,"windowMs":86400000}""")).Expect(200);
 
-        Answer first = (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(200);
+        Response first = (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(200);
         Assert.Equal(["name", "limit", "windowMs", "burst", "remaining", "resetMs"], first.Json.Select(member => member.Key));
         Assert.Equal(99, first.Number("remaining"));
-        Answer list = (await fixture.Caller.GetAsync($"/v1/rate-limits?prefix={_name}")).Expect(200);
+        Response list = (await fixture.Caller.GetAsync($"/v1/rate-limits?prefix={_name}")).Expect(200);
         Assert.Equal([_name, other], list.Json["items"]!.AsArray().Select(item => (string)item!["name"]!));
     }
 
@@ -69,7 +69,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     {
         (await TakeAsync("""{"cost":20,"limit":10,"windowMs":86400000,"burst":20}""")).Expect(200);
 
-        Answer rejected = await TakeAsync("""{"limit":10,"windowMs":86400000,"burst":20}""");
+        Response rejected = await TakeAsync("""{"limit":10,"windowMs":86400000,"burst":20}""");
 
         rejected.ExpectProblem(429, "rate-limited");
         Assert.InRange(rejected.Number("retryAfterMs"), 8_000_000, 8_640_000);
@@ -111,7 +111,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     public async Task Refund_serves_a_waiter_and_is_applied_once_per_idempotency_key()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Expect(200);
-        Task<Answer> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":80000,"waitMs":100000}""");
+        Task<Response> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":80000,"waitMs":100000}""");
         await Eventually.TrueAsync("the request is waiting", async () =>
             (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Number("retryAfterMs") > 80_000
         );
@@ -145,7 +145,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     public async Task Reset_serves_a_waiter_at_once()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":80000}""")).Expect(200);
-        Task<Answer> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":80000,"waitMs":100000}""");
+        Task<Response> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":80000,"waitMs":100000}""");
         await Eventually.TrueAsync("the request is waiting", async () =>
             (await TakeAsync("""{"limit":10,"windowMs":80000}""")).Number("retryAfterMs") > 80_000
         );
@@ -168,12 +168,12 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limit":10,"windowMs":1000,"name":"x"}""", "name")]
     public async Task Invalid_request_is_rejected_and_takes_nothing(string body, string member)
     {
-        Answer rejected = await TakeAsync(body);
+        Response rejected = await TakeAsync(body);
 
         rejected.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, rejected.Json["errors"]!.AsObject().Select(error => error.Key));
         (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(404);
     }
 
-    private Task<Answer> TakeAsync(string body) => fixture.Caller.PostAsync($"/v1/rate-limits/{_name}/take", body);
+    private Task<Response> TakeAsync(string body) => fixture.Caller.PostAsync($"/v1/rate-limits/{_name}/take", body);
 }

@@ -13,7 +13,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":60000}""")).Expect(200).Text("leaseId");
 
-        Answer done = await RunAsync(
+        Response done = await RunAsync(
             $$"""
             { "if": [{ "lease": "{{lease}}" }, { "counter": "{{_name}}", "equals": 1 }, { "config": "{{_name}}", "etag": null }],
               "then": [],
@@ -46,27 +46,27 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [InlineData("""{ "deleteConfig": { "key": "NAME" } }""", 404, "not-found")]
     public async Task Failed_operation_returns_its_error_and_index_and_nothing_is_applied(string refused, int status, string code)
     {
-        Answer answer = await RunAsync(
+        Response response = await RunAsync(
             $$"""{ "then": [{ "increment": { "counter": "{{_name}}.first" } }, {{refused.Replace("NAME", _name, StringComparison.Ordinal)}}] }"""
         );
 
-        answer.ExpectProblem(status, code);
-        Assert.Equal(1, answer.Number("index"));
+        response.ExpectProblem(status, code);
+        Assert.Equal(1, response.Number("index"));
         (await fixture.Caller.GetAsync($"/v1/counters/{_name}.first")).Expect(404);
     }
 
     [Fact]
     public async Task Decrease_of_a_counter_above_max_succeeds_and_sets_its_missing_TTL()
     {
-        Answer answer = await RunAsync(
+        Response response = await RunAsync(
             $$"""
             { "then": [{ "setCounter": { "counter": "{{_name}}", "value": 8 } },
                 { "increment": { "counter": "{{_name}}", "by": -1, "min": 0, "max": 5, "ttlMs": 600000 } }] }
             """
         );
 
-        answer.Expect(200);
-        Answer counter = (await fixture.Caller.GetAsync($"/v1/counters/{_name}")).Expect(200);
+        response.Expect(200);
+        Response counter = (await fixture.Caller.GetAsync($"/v1/counters/{_name}")).Expect(200);
         Assert.Equal(7, counter.Number("value"));
         Assert.True(counter.Number("expiresInMs") > 0);
     }
@@ -80,8 +80,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
                 { "read": { "config": "{{_name}}" } }, { "putConfig": { "key": "{{_name}}", "value": 2, "comment": "why" } }] }
             """;
 
-        Answer first = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
-        Answer second = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
+        Response first = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
+        Response second = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
 
         Assert.Equal(
             (2, "as it was"),
@@ -97,7 +97,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"owner":"me"}""")).Expect(200);
 
-        Answer seen = (
+        Response seen = (
             await RunAsync($$"""{ "then": [{ "read": { "lock": "{{_name}}" } }, { "read": { "counter": "{{_name}}" } }] }""")
         ).Expect(200);
 
@@ -117,7 +117,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [InlineData("""{ "if": [{ "config": "a", "etag": 7 }], "then": [{ "read": { "counter": "a" } }] }""", "if[0].etag")]
     public async Task Invalid_request_names_the_operation(string body, string member)
     {
-        Answer refused = await RunAsync(body);
+        Response refused = await RunAsync(body);
 
         refused.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
@@ -130,7 +130,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         string large = operation.Replace("LARGE", new string('x', 600_000), StringComparison.Ordinal);
 
-        Answer refused = await RunAsync($$"""{ "then": [{ "read": { "counter": "a" } }, {{large}}] }""");
+        Response refused = await RunAsync($$"""{ "then": [{ "read": { "counter": "a" } }, {{large}}] }""");
 
         refused.ExpectProblem(413, "too-large");
         Assert.Equal(1, refused.Number("index"));
@@ -145,7 +145,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
             .Range(0, 100)
             .Select(i => $$$"""{"enqueue":{"queue":"{{{_name}}}-{{{i}}}","body":"{{{body}}}","groupId":"{{{groupId}}}","delayMs":1}}""");
 
-        Answer rejected = await RunAsync($$"""{ "then": [{{string.Join(',', operations)}}] }""");
+        Response rejected = await RunAsync($$"""{ "then": [{{string.Join(',', operations)}}] }""");
 
         rejected.ExpectProblem(413, "too-large");
         (await fixture.Caller.GetAsync($"/v1/queues/{_name}-0")).ExpectProblem(404, "not-found");
@@ -157,7 +157,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         string large = $"\"{new string('x', 400_000)}\"";
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", large)).Expect(201);
 
-        Answer refused = await fixture.Caller.PostAsync(
+        Response refused = await fixture.Caller.PostAsync(
             "/v1/transactions",
             $$"""{ "then": [{ "read": { "config": "{{_name}}" } }, { "putConfig": { "key": "{{_name}}", "value": {{large}} } }] }""",
             ("Idempotency-Key", _name)
@@ -174,7 +174,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         string body =
             $$"""{ "then": [{ "increment": { "counter": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }] }""";
 
-        Answer refused = await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name));
+        Response refused = await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name));
 
         refused.ExpectProblem(413, "too-large");
         Assert.Equal(2, refused.Number("index"));
@@ -190,14 +190,14 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
             400,
             "invalid-request"
         );
-        Answer full = (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 100))}}] }""")).Expect(200);
+        Response full = (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 100))}}] }""")).Expect(200);
         Assert.Equal(100, (int)full.Json["results"]![99]!["value"]!);
     }
 
     [Fact]
     public async Task Lease_can_be_released_in_both_branches()
     {
-        Answer lease = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire");
+        Response lease = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire");
         string release = $$"""{ "release": { "leaseId": "{{lease.Expect(200).Text("leaseId")}}" } }""";
 
         (await RunAsync($$"""{ "then": [{{release}}], "else": [{{release}}] }""")).Expect(200);
@@ -205,5 +205,5 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         Assert.False((bool)(await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Expect(200).Json["held"]!);
     }
 
-    private Task<Answer> RunAsync(string body) => fixture.Caller.PostAsync("/v1/transactions", body);
+    private Task<Response> RunAsync(string body) => fixture.Caller.PostAsync("/v1/transactions", body);
 }

@@ -37,10 +37,10 @@ public sealed class BoundKeyTests
     [InlineData("force")]
     [InlineData("replacement")]
     public Task Ending_a_lease_of_any_kind_deletes_its_bound_key(string how) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination holding = site.Start();
-            Coordination ending = site.Start();
+            Coordination holding = cluster.Start();
+            Coordination ending = cluster.Start();
             foreach (string kind in how == "replacement" ? ["once", "group"] : s_kinds)
             {
                 string name = kind.Replace(' ', '-');
@@ -51,7 +51,7 @@ public sealed class BoundKeyTests
                 await (
                     how switch
                     {
-                        "expiry" => site.PassAsync(2 * s_ttl),
+                        "expiry" => cluster.PassAsync(2 * s_ttl),
                         "release" => ReleaseAsync(ending, kind, name, leaseId),
                         "batch release" => ending.Leases.ReleaseAsync([leaseId]),
                         "transaction" => ending.Transactions.RunAsync([], [new TransactionOperation.Release(leaseId)], [], null, default),
@@ -78,9 +78,9 @@ public sealed class BoundKeyTests
     [InlineData("drd", 2)]
     [InlineData("rpdd", 3)]
     public Task Transaction_may_delete_a_key_once_although_it_releases_the_lease_of_that_key(string operations, int? rejectedIndex) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, "lock", "it");
             var value = new NewConfig("1"u8.ToArray(), "text/plain", "me", null);
             await instance.Configuration.PutAsync("key", value with { LeaseId = leaseId }, StateCondition.None, null);
@@ -92,9 +92,9 @@ public sealed class BoundKeyTests
                     _ => new TransactionOperation.PutConfig("key", value),
                 };
 
-            TransactionAnswer answer = await instance.Transactions.RunAsync([], [.. operations.Select(Parse)], [], null, default);
+            TransactionAnswer response = await instance.Transactions.RunAsync([], [.. operations.Select(Parse)], [], null, default);
 
-            Assert.Equal(rejectedIndex, (answer as TransactionAnswer.Rejected)?.Index);
+            Assert.Equal(rejectedIndex, (response as TransactionAnswer.Rejected)?.Index);
             Assert.Equal(rejectedIndex is null, await instance.Locks.GetLeaseAsync(leaseId, default) is null);
             Assert.Equal(rejectedIndex is null, await instance.Configuration.GetAsync("key", null, null, TimeSpan.Zero, default) is null);
         });
@@ -104,9 +104,9 @@ public sealed class BoundKeyTests
     [InlineData(12, 20)]
     [InlineData(120, 1)]
     public Task Concurrent_requests_at_two_instances_bind_exactly_100_keys(int requests, int keysEach) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, latencyMs: 2);
+            Coordination[] instances = cluster.StartDistant(2, latencyMs: 2);
             string leaseId = await AcquireAsync(instances[0], "lock", "lock");
 
             bool[] isBound = await Task.WhenAll(Enumerable.Range(0, requests).Select(TryBindAsync));
@@ -129,9 +129,9 @@ public sealed class BoundKeyTests
 
     [Fact]
     public Task Key_that_is_deleted_or_unbound_no_longer_counts_against_the_limit() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, "lock", "lock");
             await BindAsync(instance, leaseId, "old", 100);
             await instance.Configuration.RemoveAsync(KeyOf("old", 0), StateCondition.None, null);
@@ -153,9 +153,9 @@ public sealed class BoundKeyTests
     [InlineData("batch release")]
     [InlineData("force")]
     public Task Leases_whose_keys_do_not_fit_into_one_write_can_end_together(string how) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             AcquireOptions shared = s_options with { Mode = LockMode.Shared };
             LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable.Range(0, 10).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("lock", shared, default)))
@@ -165,36 +165,36 @@ public sealed class BoundKeyTests
             await (
                 how switch
                 {
-                    "expiry" => site.PassAsync(2 * s_ttl),
+                    "expiry" => cluster.PassAsync(2 * s_ttl),
                     "batch release" => instance.Leases.ReleaseAsync([.. grants.Select(grant => grant.LeaseId)]),
                     _ => ForceAsync(instance, "lock", "lock"),
                 }
             );
 
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/lock"));
-            Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/lock"));
+            Assert.Empty((await cluster.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
         });
 
     [Theory]
     [InlineData("lock")]
     [InlineData("group")]
     public Task Lease_with_far_more_bindings_than_the_limit_expires(string kind) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, kind, "name");
             string lease = Lease.Parse("/lockservice", leaseId)!.Path;
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 2_000)
                     .Select(i =>
-                        site.Observer.CreateAsync($"{lease}/{ResourceName.ToNode(KeyOf("key", i))}", default, CreateMode.Persistent)
+                        cluster.Observer.CreateAsync($"{lease}/{ResourceName.ToNode(KeyOf("key", i))}", default, CreateMode.Persistent)
                     )
             );
 
-            await site.PassAsync(2 * s_ttl);
+            await cluster.PassAsync(2 * s_ttl);
 
-            Assert.Null(await site.Observer.ExistsAsync(lease));
+            Assert.Null(await cluster.Observer.ExistsAsync(lease));
         });
 
     /// <summary>A key with a long znode name: each percent sign takes three bytes there.</summary>

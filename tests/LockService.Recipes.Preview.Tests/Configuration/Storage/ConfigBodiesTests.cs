@@ -59,19 +59,19 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
     [Fact]
     public Task Failed_read_is_not_cached_even_if_its_caller_had_already_cancelled() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var value = new NewConfig(new byte[3], "text/plain", "me", null);
-            ConfigState state = (await site.Start().Configuration.PutAsync("k", value, StateCondition.None, null))!;
+            ConfigState state = (await cluster.Start().Configuration.PutAsync("k", value, StateCondition.None, null))!;
             var version = new StoredVersion(1, state.BodyName, state.Size, state.ContentType, default, "me", null, null);
-            VirtualNetwork network = site.NewNetwork();
-            ConfigBodies bodies = site.Start(network: network).Get<ConfigBodies>();
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            VirtualNetwork network = cluster.NewNetwork();
+            ConfigBodies bodies = cluster.Start(network: network).Get<ConfigBodies>();
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             network.Refuse(TimeSpan.FromSeconds(5));
             network.Cut();
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => bodies.ReadAsync(version, new CancellationToken(canceled: true)));
-            await site.PassAsync(TimeSpan.FromSeconds(20));
+            await cluster.PassAsync(TimeSpan.FromSeconds(20));
 
             Assert.Equal(3, (await bodies.ReadAsync(version, default))?.Length);
         });

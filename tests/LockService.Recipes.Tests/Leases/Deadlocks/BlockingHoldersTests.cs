@@ -24,23 +24,23 @@ public sealed class BlockingHoldersTests
         int waitSeconds,
         int timeoutSeconds
     ) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [site.Start(), site.Start()];
+            Coordination[] instances = [cluster.Start(), cluster.Start()];
             LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("job", s_holder, default));
             AcquireOptions attempt = s_holder with { Owner = "next", Wait = TimeSpan.FromSeconds(waitSeconds) };
             foreach (Coordination instance in instances)
             {
-                await site.PassAsync(TimeSpan.FromMinutes(2.1));
-                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), site.Clock);
+                await cluster.PassAsync(TimeSpan.FromMinutes(2.1));
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), cluster.Clock);
                 Task<AcquireResult> result = instance.Locks.AcquireAsync("job", attempt, timeout.Token);
-                await site.PassAsync(TimeSpan.FromMinutes(2));
+                await cluster.PassAsync(TimeSpan.FromMinutes(2));
                 Assert.True(result.IsCanceled || await result is AcquireResult.Held);
                 await instance.DisposeAsync();
             }
 
-            Coordination next = site.Start();
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            Coordination next = cluster.Start();
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             BlockingHolder stuck = Assert.Single(await next.Locks.GetBlockingAsync(default));
             Assert.Equal(("locks", "job", "stuck", 4), (stuck.Kind, stuck.Name, stuck.Owner, (int)stuck.Blocking.TotalMinutes));
@@ -48,7 +48,7 @@ public sealed class BlockingHoldersTests
             Assert.True(await next.Locks.ReleaseAsync("job", held.LeaseId));
             await TestInstances.GrantedAsync(next.Locks.AcquireAsync("job", s_holder, default));
             Assert.Empty(await next.Locks.GetBlockingAsync(default));
-            await site.PassAsync(TimeSpan.FromMinutes(1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
             Assert.Equal(0, BlockingSeconds(next, "locks"));
         });
 
@@ -57,16 +57,16 @@ public sealed class BlockingHoldersTests
     [InlineData("semaphore", 2)]
     [InlineData("election", 0)]
     public Task Wait_in_progress_counts_unless_it_is_a_standby(string kind, int minutes) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             Lessor lessor = LessorOf(instance, kind);
             AcquireOptions options = kind == "semaphore" ? s_holder with { Permits = 1, Limit = 1 } : s_holder;
-            await site.PassAsync(TimeSpan.FromSeconds(30));
+            await cluster.PassAsync(TimeSpan.FromSeconds(30));
             await TestInstances.GrantedAsync(lessor.AcquireAsync("job", options, default));
 
             Task<AcquireResult> waiting = lessor.AcquireAsync("job", options with { Wait = TimeSpan.FromMinutes(4) }, default);
-            await site.PassAsync(TimeSpan.FromMinutes(3));
+            await cluster.PassAsync(TimeSpan.FromMinutes(3));
 
             Assert.Equal(minutes, (int)BlockingSeconds(instance, $"{kind}s") / 60);
             Assert.IsType<AcquireResult.Held>(await waiting);
@@ -74,9 +74,9 @@ public sealed class BlockingHoldersTests
 
     [Fact]
     public Task Long_holder_of_a_semaphore_blocks_nobody_while_the_other_permit_changes_hands() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             Lessor lessor = LessorOf(instance, "semaphore");
             AcquireOptions options = s_holder with { Permits = 1, Limit = 2 };
             await TestInstances.GrantedAsync(lessor.AcquireAsync("seats", options, default));
@@ -85,7 +85,7 @@ public sealed class BlockingHoldersTests
                 LeaseGrant brief = await TestInstances.GrantedAsync(lessor.AcquireAsync("seats", options, default));
                 Assert.IsType<AcquireResult.Held>(await lessor.AcquireAsync("seats", options, default));
                 Assert.True(await lessor.ReleaseAsync(lessor.Find(brief.LeaseId)));
-                await site.PassAsync(TimeSpan.FromMinutes(1.1));
+                await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
             }
 
             Assert.Empty(await instance.Locks.GetBlockingAsync(default));
@@ -93,19 +93,19 @@ public sealed class BlockingHoldersTests
 
     [Fact]
     public Task Stuck_holder_is_not_displaced_by_100_other_holders_that_each_kept_one_request_out() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await AcquireAsync([.. Hundred("before"), .. Hundred("after")]);
-            await site.PassAsync(TimeSpan.FromMinutes(15));
+            await cluster.PassAsync(TimeSpan.FromMinutes(15));
             await AcquireAsync("job");
             await RejectAsync(Hundred("before"));
-            await site.PassAsync(TimeSpan.FromMinutes(10));
+            await cluster.PassAsync(TimeSpan.FromMinutes(10));
 
             await RejectAsync("job");
             await AcquireAsync(Hundred("brief"));
             await RejectAsync(Hundred("brief"));
-            await site.PassAsync(TimeSpan.FromMinutes(10));
+            await cluster.PassAsync(TimeSpan.FromMinutes(10));
             await RejectAsync("job");
             await RejectAsync(Hundred("after"));
 
@@ -121,7 +121,7 @@ public sealed class BlockingHoldersTests
             {
                 AcquireResult[] results = await Task.WhenAll(names.Select(name => instance.Locks.AcquireAsync(name, s_holder, default)));
                 Assert.All(results, result => Assert.IsType<AcquireResult.Held>(result));
-                await site.PassAsync(TimeSpan.FromMinutes(1.1));
+                await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
             }
         });
 

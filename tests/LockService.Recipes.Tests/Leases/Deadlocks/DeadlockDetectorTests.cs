@@ -13,17 +13,17 @@ public sealed class DeadlockDetectorTests
 
     [Fact]
     public Task Deadlock_across_instances_is_reported_as_a_cycle_of_owners() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
-            await using Coordination there = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
+            await using Coordination there = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
 
             _ = there.Locks.AcquireAsync("one", For("b", seconds: 5), default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
 
             Assert.Equal(["a", "b"], Assert.Single((await here.Locks.GetWaitsAsync(_ => true, default)).Deadlocks).Skip(1).Order());
             Assert.False(first.IsCompleted);
@@ -31,14 +31,14 @@ public sealed class DeadlockDetectorTests
 
     [Fact]
     public Task Plain_queue_is_not_reported_as_a_deadlock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
             Task<AcquireResult> other = instance.Locks.AcquireAsync("one", For("b", seconds: 60), default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
 
             AcquireResult refused = await instance.Locks.AcquireAsync("one", For("b", seconds: 1), default);
             WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
@@ -61,14 +61,14 @@ public sealed class DeadlockDetectorTests
     [InlineData("caba")]
     [InlineData("cabcab")]
     public Task Threads_of_several_owners_that_queue_for_one_lock_are_not_reported_as_a_deadlock(string owners) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             Task<AcquireResult> last = null!;
             foreach ((int i, char owner) in owners.Index())
             {
                 last = instance.Locks.AcquireAsync("one", For($"{owner}", seconds: i == owners.Length - 1 ? 5 : 60), default);
-                await site.PassAsync(s_moment);
+                await cluster.PassAsync(s_moment);
             }
 
             Assert.Empty((await instance.Locks.GetWaitsAsync(_ => true, default)).Deadlocks);
@@ -77,13 +77,13 @@ public sealed class DeadlockDetectorTests
 
     [Fact]
     public Task Deadlock_is_found_although_its_owners_also_have_other_requests_waiting() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             foreach (string request in (string[])["a one", "b two", "a one", "b two", "a two", "b one"])
             {
                 _ = instance.Locks.AcquireAsync(request[2..], For(request[..1], seconds: 60), default);
-                await site.PassAsync(s_moment);
+                await cluster.PassAsync(s_moment);
             }
 
             WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
@@ -93,12 +93,12 @@ public sealed class DeadlockDetectorTests
 
     [Fact]
     public Task Deadlock_through_an_earlier_waiter_is_detected() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
             Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             Task<AcquireResult> again = instance.Locks.AcquireAsync(
                 "page",
                 For("reader", seconds: 5) with
@@ -107,7 +107,7 @@ public sealed class DeadlockDetectorTests
                 },
                 default
             );
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
 
             WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
 
@@ -118,9 +118,9 @@ public sealed class DeadlockDetectorTests
 
     [Fact]
     public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             // Many locks make reading the wait-for graph slow, so that owner "a" releases one lock and waits for the other in the middle of
             // the read. The graph can then show a cycle that never existed.
             await Task.WhenAll(
@@ -135,9 +135,9 @@ public sealed class DeadlockDetectorTests
                 LeaseGrant first = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
                 LeaseGrant second = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
                 Task<AcquireResult> waiting = instance.Locks.AcquireAsync(one, For("b", seconds: 1), default);
-                await site.PassAsync(s_moment);
+                await cluster.PassAsync(s_moment);
                 Task<WaitGraph> graph = instance.Locks.GetWaitsAsync(_ => true, default);
-                await site.PassAsync(TimeSpan.FromMilliseconds(0.1 * step));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(0.1 * step));
 
                 await instance.Locks.ReleaseAsync(one, first.LeaseId);
                 Task<AcquireResult> next = instance.Locks.AcquireAsync(two, For("a", seconds: 5), default);

@@ -34,13 +34,13 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Sweep_finds_a_new_holder_that_replaced_a_tracked_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             LeaseGrant before = await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
             await sweep.RunAsync(default);
-            await using (Coordination there = site.StartWithoutSweeps())
+            await using (Coordination there = cluster.StartWithoutSweeps())
             {
                 await there.Locks.ReleaseAsync("report", before.LeaseId);
                 await TestInstances.GrantedAsync(there.Locks.AcquireAsync("report", s_short, default));
@@ -48,25 +48,25 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
             await sweep.RunAsync(default);
 
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
         });
 
     [Fact]
     public Task Sweep_finds_a_new_shared_holder_next_to_a_tracked_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
-            await using (Coordination there = site.StartWithoutSweeps())
+            await using (Coordination there = cluster.StartWithoutSweeps())
             {
                 await TestInstances.GrantedAsync(there.Locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared }, default));
             }
 
             await sweep.RunAsync(default);
 
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Fact]
@@ -107,37 +107,37 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Expired_lock_leaves_no_znode() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_short, default));
             await sweep.RunAsync(default);
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
 
             await sweep.RunAsync(default);
 
             await Eventually.TrueAsync("the directory is gone", async () =>
-                await site.Observer.ExistsAsync("/lockservice/locks/report") is null
+                await cluster.Observer.ExistsAsync("/lockservice/locks/report") is null
             );
         });
 
     [Fact]
     public Task Holder_written_without_a_commit_pipeline_is_eventually_found() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
-            LeaseDocument document = await site.Observer.QueueAsync("report");
+            LeaseDocument document = await cluster.Observer.QueueAsync("report");
             string lease = Lease.NewNode(LeaseKind.Lock);
-            await site.Observer.SetDataAsync(
+            await cluster.Observer.SetDataAsync(
                 "/lockservice/locks/report",
                 (document with { Holders = [.. document.Holders, new Holder(lease, "nobody", LockMode.Shared)] }).ToBytes(),
                 -1
             );
-            await site.Observer.CreateAsync(
+            await cluster.Observer.CreateAsync(
                 $"/lockservice/locks/report/{lease}",
                 new LeaseRecord
                 {
@@ -153,7 +153,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 await sweep.RunAsync(default);
             }
 
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Fact]
@@ -184,9 +184,9 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task With_10000_tracked_leases_only_short_ones_are_cached_and_long_ones_can_still_be_renewed_and_released() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = site.StartWithoutSweeps();
+            await using Coordination here = cluster.StartWithoutSweeps();
             var table = here.Get<LeaseTable>();
             for (int i = 0; i < LeaseTable.MaxFullyCached; i++)
             {
@@ -200,43 +200,43 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             Assert.Null(ContentOf(lasting));
             Assert.NotNull(await here.Locks.RenewAsync("lasting", lasting.LeaseId, s_long.Ttl, default));
             await here.Locks.ReleaseAsync("lasting", lasting.LeaseId);
-            await site.Observer.QueueIsAsync("lasting", 0);
+            await cluster.Observer.QueueIsAsync("lasting", 0);
 
             object? ContentOf(LeaseGrant grant) => table.Known(Lease.Parse("/lockservice", grant.LeaseId)!.Path)!.Value.Content;
         });
 
     [Fact]
     public Task Lease_of_a_stopped_instance_expires_even_without_waiters() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination granting = site.Start();
-            Coordination staying = site.Start();
+            Coordination granting = cluster.Start();
+            Coordination staying = cluster.Start();
             await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
             await Eventually.TrueAsync("the other instance is there", () => staying.Status.Connected);
-            TimeSpan gone = site.Now;
+            TimeSpan gone = cluster.Now;
 
             await granting.DisposeAsync();
 
-            await site.Observer.QueueIsAsync("report", 0);
-            site.AssertTook(gone, TimeSpan.FromSeconds(2));
+            await cluster.Observer.QueueIsAsync("report", 0);
+            cluster.AssertTook(gone, TimeSpan.FromSeconds(2));
         });
 
     [Fact]
     public Task Sweep_removes_a_dead_waiter_that_the_sweeping_instance_already_knows_to_be_dead() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination sweeping = site.StartWithoutSweeps();
-            await using Coordination dying = site.StartWithoutSweeps(network: network);
-            await using Coordination third = site.StartWithoutSweeps();
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination sweeping = cluster.StartWithoutSweeps();
+            await using Coordination dying = cluster.StartWithoutSweeps(network: network);
+            await using Coordination third = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("a", s_read, default));
             LeaseGrant second = await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("b", s_tenMinuteTry, default));
             Task waiting = Task.WhenAll(
                 dying.Locks.AcquireAsync("a", s_tenMinuteWait, default),
                 dying.Locks.AcquireAsync("b", s_tenMinuteWait, default)
             );
-            await site.PassAsync(s_second);
-            await DisconnectAsync(site, network, TimeSpan.FromMinutes(1));
+            await cluster.PassAsync(s_second);
+            await DisconnectAsync(cluster, network, TimeSpan.FromMinutes(1));
 
             await sweeping.Locks.ReleaseAsync("b", second.LeaseId);
             await sweeping.Get<LeaseSweeps>().Create(LeaseKind.Lock).RunAsync(default);
@@ -254,13 +254,13 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     }
 
     /// <summary>Cuts an instance off from ZooKeeper for the given time, and returns when its session has expired.</summary>
-    private static async Task DisconnectAsync(VirtualSite site, VirtualNetwork network, TimeSpan time)
+    private static async Task DisconnectAsync(VirtualCluster cluster, VirtualNetwork network, TimeSpan time)
     {
         int alive = await CountAsync();
         network.Refuse(time);
         network.Cut();
         await Eventually.TrueAsync("the session expires", async () => await CountAsync() < alive);
 
-        async Task<int> CountAsync() => (await site.Observer.GetChildrenAsync("/lockservice/sessions"))!.Names.Count;
+        async Task<int> CountAsync() => (await cluster.Observer.GetChildrenAsync("/lockservice/sessions"))!.Names.Count;
     }
 }

@@ -14,95 +14,95 @@ public sealed class LeaseTimesTests
 
     [Fact]
     public Task Restart_does_not_restart_the_ttl_of_a_dead_holder() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
+            Coordination first = cluster.Start();
             await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
-            TimeSpan granted = site.Now;
-            await site.PassAsync(s_held.Ttl / 2);
+            TimeSpan granted = cluster.Now;
+            await cluster.PassAsync(s_held.Ttl / 2);
             await first.DisposeAsync();
 
             Assert.IsType<AcquireResult.Granted>(
-                await site.Start().Locks.AcquireAsync("report", s_held with { Wait = TimeSpan.FromMinutes(10) }, default)
+                await cluster.Start().Locks.AcquireAsync("report", s_held with { Wait = TimeSpan.FromMinutes(10) }, default)
             );
 
-            Assert.InRange(site.Now - granted, s_held.Ttl, s_held.Ttl + TimeSpan.FromSeconds(15));
+            Assert.InRange(cluster.Now - granted, s_held.Ttl, s_held.Ttl + TimeSpan.FromSeconds(15));
         });
 
     [Fact]
     public Task Crash_extends_a_lock_delay_by_at_most_two_minutes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             var delay = TimeSpan.FromMinutes(10);
-            VirtualNetwork network = site.NewNetwork();
-            Coordination first = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination first = cluster.Start(network: network);
             await TestInstances.GrantedAsync(
                 first.Locks.AcquireAsync("report", s_held with { LockDelay = delay, Ttl = TimeSpan.FromSeconds(1) }, default)
             );
-            await site.Observer.IsClosedAsync("report");
-            TimeSpan closed = site.Now;
-            await site.PassAsync(delay / 2);
+            await cluster.Observer.IsClosedAsync("report");
+            TimeSpan closed = cluster.Now;
+            await cluster.PassAsync(delay / 2);
             network.Refuse(TimeSpan.FromDays(1));
             network.Cut();
 
             Assert.IsType<AcquireResult.Granted>(
-                await site.Start().Locks.AcquireAsync("report", s_held with { Wait = TimeSpan.FromMinutes(10) }, default)
+                await cluster.Start().Locks.AcquireAsync("report", s_held with { Wait = TimeSpan.FromMinutes(10) }, default)
             );
 
-            Assert.InRange(site.Now - closed, delay - TimeSpan.FromSeconds(1), delay + TimeSpan.FromMinutes(2.5));
+            Assert.InRange(cluster.Now - closed, delay - TimeSpan.FromSeconds(1), delay + TimeSpan.FromMinutes(2.5));
         });
 
     [Fact]
     public Task Lease_of_a_dead_holder_expires_in_time_during_rolling_restarts() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            var running = new Queue<Coordination>([site.Start(), site.Start()]);
+            var running = new Queue<Coordination>([cluster.Start(), cluster.Start()]);
             await TestInstances.GrantedAsync(running.Peek().Locks.AcquireAsync("report", s_held, default));
-            TimeSpan granted = site.Now;
+            TimeSpan granted = cluster.Now;
             for (int i = 0; i < 8; i++)
             {
-                await site.PassAsync(TimeSpan.FromMinutes(1));
+                await cluster.PassAsync(TimeSpan.FromMinutes(1));
                 await running.Dequeue().DisposeAsync();
-                running.Enqueue(site.Start());
+                running.Enqueue(cluster.Start());
             }
 
             Assert.IsType<AcquireResult.Granted>(
                 await running.Peek().Locks.AcquireAsync("report", s_held with { Wait = TimeSpan.FromMinutes(10) }, default)
             );
 
-            Assert.InRange(site.Now - granted, s_held.Ttl, s_held.Ttl + TimeSpan.FromSeconds(5));
+            Assert.InRange(cluster.Now - granted, s_held.Ttl, s_held.Ttl + TimeSpan.FromSeconds(5));
         });
 
     [Fact]
     public Task Outage_extends_a_lease_whose_remaining_time_was_saved() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
             // After this wait, the lease has two minutes left, and the instance has saved its remaining time in ZooKeeper.
-            await site.PassAsync(s_held.Ttl * 0.8);
+            await cluster.PassAsync(s_held.Ttl * 0.8);
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromMinutes(2.75));
+            await cluster.PassAsync(TimeSpan.FromMinutes(2.75));
 
             Assert.NotNull(await instance.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default));
         });
 
     [Fact]
     public Task Outage_extends_a_lease_taken_over_from_another_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
+            Coordination first = cluster.Start();
             LeaseGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
-            await site.PassAsync(s_held.Ttl * 0.8);
+            await cluster.PassAsync(s_held.Ttl * 0.8);
             await first.DisposeAsync();
-            VirtualNetwork network = site.NewNetwork();
-            Coordination second = site.Start(network: network);
-            await site.PassAsync(TimeSpan.FromSeconds(10));
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination second = cluster.Start(network: network);
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromMinutes(2.75));
+            await cluster.PassAsync(TimeSpan.FromMinutes(2.75));
 
             Assert.NotNull(await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default));
         });
@@ -113,34 +113,34 @@ public sealed class LeaseTimesTests
     [InlineData("[{}]")]
     [InlineData("""[{"path":"/x","leftMs":9223372036854775807}]""")]
     public Task Invalid_saved_lease_times_are_ignored_and_overwritten(string written) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
-            await site.PassAsync(s_held.Ttl / 2);
-            await site.Observer.SetDataAsync("/lockservice/lease-times", Encoding.UTF8.GetBytes(written), -1);
+            await cluster.PassAsync(s_held.Ttl / 2);
+            await cluster.Observer.SetDataAsync("/lockservice/lease-times", Encoding.UTF8.GetBytes(written), -1);
 
             await instance.DisposeAsync();
 
             Assert.Contains(
                 "/report/",
-                Encoding.UTF8.GetString((await site.Observer.GetDataAsync("/lockservice/lease-times"))!.Data.Span),
+                Encoding.UTF8.GetString((await cluster.Observer.GetDataAsync("/lockservice/lease-times"))!.Data.Span),
                 StringComparison.Ordinal
             );
         });
 
     [Fact]
     public Task Renewal_after_a_restart_gives_the_full_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
+            Coordination first = cluster.Start();
             LeaseGrant lease = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("report", s_held, default));
-            await site.PassAsync(s_held.Ttl / 2);
+            await cluster.PassAsync(s_held.Ttl / 2);
             await first.DisposeAsync();
-            Coordination second = site.Start();
+            Coordination second = cluster.Start();
 
             LeaseGrant? renewed = await second.Locks.RenewAsync("report", lease.LeaseId, ttl: null, default);
-            await site.PassAsync(s_held.Ttl * 0.9);
+            await cluster.PassAsync(s_held.Ttl * 0.9);
 
             Assert.Equal(s_held.Ttl, renewed?.Ttl);
             Assert.Single((await second.Locks.GetAsync("report", default)).Holders);

@@ -25,20 +25,20 @@ public sealed class MaxHoldTests
 
     [Fact]
     public Task Lock_without_a_maximum_hold_does_not_start_the_shared_clock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
 
             await locks.ReleaseAsync("report", (await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default))).LeaseId);
 
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/clock"));
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/clock"));
         });
 
     [Fact]
     public Task Ttl_is_capped_to_the_maximum_hold_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
 
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
@@ -85,9 +85,9 @@ public sealed class MaxHoldTests
     [InlineData(2)]
     [InlineData(10)]
     public Task Time_spent_waiting_does_not_count_towards_the_maximum_hold_time(int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (LockRecipe locks, LockRecipe other) = (site.Start().Locks, site.Start().Locks);
+            (LockRecipe locks, LockRecipe other) = (cluster.Start().Locks, cluster.Start().Locks);
             LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default)
             );
@@ -100,7 +100,7 @@ public sealed class MaxHoldTests
                 },
                 default
             );
-            await site.PassAsync(TimeSpan.FromSeconds(seconds));
+            await cluster.PassAsync(TimeSpan.FromSeconds(seconds));
 
             await locks.ReleaseAsync("report", first.LeaseId);
 
@@ -111,76 +111,76 @@ public sealed class MaxHoldTests
     [InlineData(1)]
     [InlineData(2)]
     public Task Continuously_renewed_lease_ends_at_its_maximum_hold_time(int instances) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
+            LockRecipe[] locks = [.. Enumerable.Range(0, instances).Select(_ => cluster.Start().Locks)];
             LeaseGrant? grant = await TestInstances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
             string leaseId = grant.LeaseId;
-            TimeSpan begin = site.Now;
+            TimeSpan begin = cluster.Now;
             for (int i = 1; grant is not null; i++)
             {
                 // The TTL in a response must not reach beyond the maximum hold time. Allow an error of s_pause: an instance that sees the
                 // lease for the first time knows only the age that the last renewal stored, and that renewal was s_pause ago.
                 Assert.True(
-                    site.Now - begin + grant.Ttl <= s_limited.MaxHold + s_pause + s_moment,
-                    $"after {site.Now - begin} it lasts {grant.Ttl}"
+                    cluster.Now - begin + grant.Ttl <= s_limited.MaxHold + s_pause + s_moment,
+                    $"after {cluster.Now - begin} it lasts {grant.Ttl}"
                 );
-                await site.PassAsync(s_pause);
+                await cluster.PassAsync(s_pause);
                 grant = await LateIsNoneAsync(() => locks[i % instances].RenewAsync("report", leaseId, null, default));
             }
 
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
             // The second instance underestimates the lease's age, so it may return a TTL that ends after the maximum hold time. A TTL that
             // a client has received is never shortened, so the lease can last up to one TTL longer.
             TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
-            Assert.InRange(site.Now - begin, s_limited.MaxHold!.Value, most);
+            Assert.InRange(cluster.Now - begin, s_limited.MaxHold!.Value, most);
         });
 
     [Fact]
     public Task New_instance_uses_the_lease_age_stored_by_the_last_renewal() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start().Locks;
+            LockRecipe one = cluster.Start().Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(3) }, default)
             );
             var age = TimeSpan.FromSeconds(1.5);
-            await site.PassAsync(age);
+            await cluster.PassAsync(age);
             await one.RenewAsync("report", grant.LeaseId, null, default);
 
-            LeaseGrant? renewed = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
+            LeaseGrant? renewed = await cluster.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
 
             Assert.InRange(renewed!.Ttl, s_limited.MaxHold!.Value - age - s_moment, s_limited.MaxHold!.Value - age);
         });
 
     [Fact]
     public Task Ttl_promised_by_an_instance_that_underestimated_the_lease_age_is_not_shortened() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start().Locks;
+            LockRecipe one = cluster.Start().Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(4) }, default)
             );
-            await site.PassAsync(TimeSpan.FromSeconds(2.5));
-            LeaseGrant? promised = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(2.5));
+            LeaseGrant? promised = await cluster.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
 
             LeaseGrant? renewed = await one.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
 
             Assert.InRange(promised!.Ttl, TimeSpan.FromSeconds(4) - s_moment, TimeSpan.FromSeconds(4));
             Assert.InRange(renewed!.Ttl, TimeSpan.FromSeconds(1.5) - s_moment, TimeSpan.FromSeconds(1.5));
-            Assert.True((await site.Observer.RecordAsync("report")).Lease >= promised.Ttl - s_moment);
+            Assert.True((await cluster.Observer.RecordAsync("report")).Lease >= promised.Ttl - s_moment);
         });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Retries_cannot_extend_a_lease_beyond_its_maximum_hold_time(bool ofRenewal) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = TestKeys.Request("a") };
             LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", options, default));
-            TimeSpan begin = site.Now;
+            TimeSpan begin = cluster.Now;
             if (ofRenewal)
             {
                 await locks.RenewAsync("report", grant.LeaseId, null, default);
@@ -189,8 +189,8 @@ public sealed class MaxHoldTests
             LeaseGrant? again;
             do
             {
-                await site.PassAsync(s_pause);
-                TimeSpan held = site.Now - begin;
+                await cluster.PassAsync(s_pause);
+                TimeSpan held = cluster.Now - begin;
                 again = await LateIsNoneAsync(async () =>
                     ofRenewal ? await locks.RenewAsync("report", grant.LeaseId, null, default)
                     : await locks.AcquireAsync("report", options with { Key = TestKeys.Request("a") }, default)
@@ -201,24 +201,24 @@ public sealed class MaxHoldTests
                 Assert.True(again is null || held + again.Ttl + again.Waited <= options.MaxHold + s_moment, $"after {held}: {again}");
             } while (again is not null);
 
-            await site.Observer.QueueIsAsync("report", 0);
-            site.AssertTook(begin, options.MaxHold!.Value);
+            await cluster.Observer.QueueIsAsync("report", 0);
+            cluster.AssertTook(begin, options.MaxHold!.Value);
         });
 
     [Fact]
     public Task Maximum_hold_time_does_not_restart_at_each_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [.. Enumerable.Range(0, 6).Select(_ => site.Start())];
+            Coordination[] instances = [.. Enumerable.Range(0, 6).Select(_ => cluster.Start())];
             AcquireOptions capped = s_tenMinuteTry with { Ttl = s_second, MaxHold = 2.5 * s_second };
             LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", capped, default));
-            TimeSpan granted = site.Now;
+            TimeSpan granted = cluster.Now;
 
             TimeSpan validUntil = granted + held.Ttl;
             foreach (Coordination instance in instances[1..])
             {
-                await site.PassAsync(0.75 * s_second);
-                TimeSpan sent = site.Now;
+                await cluster.PassAsync(0.75 * s_second);
+                TimeSpan sent = cluster.Now;
                 validUntil = sent + (await instance.Locks.RenewAsync("l", held.LeaseId, null, default))?.Ttl ?? validUntil;
             }
 

@@ -24,17 +24,17 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
 
     [Fact]
     public Task Renewal_after_the_expiry_does_not_revive_the_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMilliseconds(500) }, default)
             );
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
 
             Assert.Null(await locks.RenewAsync("report", grant.LeaseId, null, default));
 
-            Assert.Empty(await site.Observer.ContendersAsync("report"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("report"));
         });
 
     [Fact]
@@ -55,38 +55,38 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
 
     [Fact]
     public Task Renewal_of_a_cached_lease_that_another_instance_released_fails_after_one_write_and_one_read() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork far = site.NewNetwork();
-            await using Coordination stale = site.StartWithoutSweeps(network: far);
+            VirtualNetwork far = cluster.NewNetwork();
+            await using Coordination stale = cluster.StartWithoutSweeps(network: far);
             LeaseGrant grant = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("l", s_hourTry, default));
-            await site.Start().Locks.ReleaseAsync("l", grant.LeaseId);
+            await cluster.Start().Locks.ReleaseAsync("l", grant.LeaseId);
             far.Latency = TimeSpan.FromMilliseconds(200);
-            TimeSpan sent = site.Now;
+            TimeSpan sent = cluster.Now;
 
             Assert.Null(await stale.Locks.RenewAsync("l", grant.LeaseId, null, default));
 
-            site.AssertTook(sent, 4 * far.Latency);
+            cluster.AssertTook(sent, 4 * far.Latency);
         });
 
     [Fact]
     public Task Conflicting_renewals_retry_without_backing_off() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(12, latencyMs: 0.1);
+            Coordination[] instances = cluster.StartDistant(12, latencyMs: 0.1);
             LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("report", new() { Owner = "me" }, default));
             foreach (Coordination instance in instances)
             {
                 await RenewAsync(instance);
             }
 
-            TimeSpan start = site.Now;
+            TimeSpan start = cluster.Now;
             LeaseGrant?[] renewed = await Task.WhenAll(instances.Select(RenewAsync));
 
             // One renewal wins each round, so the last one needs twelve attempts of 1 ms in virtual time. A backoff would add at least
             // 10 ms to each attempt after the fourth.
             Assert.All(renewed, Assert.NotNull);
-            Assert.InRange((site.Now - start).TotalMilliseconds, 0, 25);
+            Assert.InRange((cluster.Now - start).TotalMilliseconds, 0, 25);
 
             Task<LeaseGrant?> RenewAsync(Coordination instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
         });
@@ -95,10 +95,10 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
     [InlineData(45, true)]
     [InlineData(55, false)]
     public Task Renewal_whose_reply_takes_more_than_half_the_ttl_reports_an_unknown_outcome(int percent, bool succeeds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             var ttl = TimeSpan.FromSeconds(2);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
             network.Stall(ttl * percent / 100, ProxyDirections.ToClient);
@@ -117,34 +117,34 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
 
     [Fact]
     public Task Delayed_renewal_with_a_short_ttl_does_not_undo_a_later_renewal_with_a_long_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination one, Coordination two) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination one, Coordination two) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(
                 one.Locks.AcquireAsync("l", s_tenMinuteTry with { Ttl = 2 * s_second }, default)
             );
             network.Stall(0.3 * s_second, ProxyDirections.ToServer);
             Task<LeaseGrant?> heartbeat = one.Locks.RenewAsync("l", held.LeaseId, 2 * s_second, default);
 
-            TimeSpan renewed = site.Now;
+            TimeSpan renewed = cluster.Now;
             await two.Locks.RenewAsync("l", held.LeaseId, 60 * s_second, default);
 
             Assert.IsType<AcquireResult.Granted>(await two.Locks.AcquireAsync("l", s_tenMinuteWait, default));
-            Assert.InRange(site.Now - renewed, 60 * s_second, 61 * s_second);
+            Assert.InRange(cluster.Now - renewed, 60 * s_second, 61 * s_second);
             Assert.Equal(60 * s_second, (await heartbeat)!.Ttl);
         });
 
     [Fact]
     public Task Renewal_of_a_group_member_with_a_shorter_ttl_keeps_the_current_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
             MemberLease member = (await one.Groups.JoinAsync("g", new JoinOptions { Member = "ann", Ttl = s_tenMinuteTry.Ttl }, default))!;
 
             Assert.Equal(s_tenMinuteTry.Ttl, Assert.Single((await two.Leases.RenewAsync([member.LeaseId], s_second, default)).Renewed).Ttl);
 
-            await site.PassAsync(5 * s_second);
+            await cluster.PassAsync(5 * s_second);
             Assert.NotNull(await one.Locks.GetLeaseAsync(member.LeaseId, default));
         });
 
@@ -152,21 +152,21 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
     [InlineData(100)]
     [InlineData(10_000)]
     public Task Delayed_short_renewal_at_a_reconnecting_instance_does_not_shorten_a_later_one(int maxHold) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination slow, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination slow, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             AcquireOptions options = s_holderTry with { MaxHold = maxHold * s_second };
             LeaseGrant held = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("a", options, default));
-            await site.PassAsync(20 * s_second);
+            await cluster.PassAsync(20 * s_second);
             network.Stall(1.2 * s_second);
             network.Cut();
             Task delayed = slow.Locks.RenewAsync("a", held.LeaseId, 2 * s_second, default);
-            TimeSpan promised = site.Now + (await healthy.Locks.RenewAsync("a", held.LeaseId, 90 * s_second, default))!.Ttl;
+            TimeSpan promised = cluster.Now + (await healthy.Locks.RenewAsync("a", held.LeaseId, 90 * s_second, default))!.Ttl;
             await delayed;
 
             Assert.IsType<AcquireResult.Granted>(await slow.Locks.AcquireAsync("a", s_bobWait, default));
 
-            Assert.InRange(site.Now - promised, TimeSpan.Zero, 15 * s_second);
+            Assert.InRange(cluster.Now - promised, TimeSpan.Zero, 15 * s_second);
         });
 }

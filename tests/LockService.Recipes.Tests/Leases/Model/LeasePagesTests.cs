@@ -18,24 +18,24 @@ public sealed class LeasePagesTests
 
     [Fact]
     public Task Distant_instance_lists_many_locks_with_pages_within_the_deadline() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination near = site.Start(WithSmallPages);
-            Coordination far = site.StartDistant(1, latencyMs: 20)[0];
+            Coordination near = cluster.Start(WithSmallPages);
+            Coordination far = cluster.StartDistant(1, latencyMs: 20)[0];
             _ = Enumerable.Range(0, 300).Select(i => near.Locks.AcquireAsync($"l{i % 100}", Waiting(i), default)).ToList();
-            await site.PassAsync(s_second / 2);
+            await cluster.PassAsync(s_second / 2);
 
             Assert.Equal(200, (await far.Locks.ListAsync("", "", 100, default)).Items.Sum(state => state.QueueLength));
         });
 
     [Fact]
     public Task Lock_that_has_lost_all_children_is_force_released_by_an_instance_that_has_cached_its_pages() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(WithSmallPages);
+            Coordination instance = cluster.Start(WithSmallPages);
             await ShareAsync(instance, holders: 5);
             await instance.Locks.GetAsync("l", default);
-            await DeleteChildrenAsync(site, $"{Root}/locks/l");
+            await DeleteChildrenAsync(cluster, $"{Root}/locks/l");
 
             await instance.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "test" });
 
@@ -44,41 +44,41 @@ public sealed class LeasePagesTests
 
     [Fact]
     public Task Restore_ends_paged_holders_grants_nothing_to_old_waiters_and_leaves_no_page() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination old = site.Start(WithSmallPages, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination old = cluster.Start(WithSmallPages, network);
             await ShareAsync(old, holders: 40);
             await TestInstances.GrantedAsync(old.Locks.AcquireAsync("table", s_try, default));
             _ = Enumerable.Range(0, 400).Select(i => old.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             network.Refuse(TimeSpan.FromHours(1));
             network.Cut();
-            await DeleteChildrenAsync(site, $"{Root}/sessions");
-            await site.Observer.SetDataAsync(Root, StoreLayout.AfterRestore(StoreLayout.Mark.ToArray(), keepsLeases: false), -1);
+            await DeleteChildrenAsync(cluster, $"{Root}/sessions");
+            await cluster.Observer.SetDataAsync(Root, StoreLayout.AfterRestore(StoreLayout.Mark.ToArray(), keepsLeases: false), -1);
 
-            Coordination[] restored = [site.Start(), site.Start()];
+            Coordination[] restored = [cluster.Start(), cluster.Start()];
             await Task.WhenAll(restored.Select(instance => instance.Layout));
 
             Assert.Empty((await restored[0].Locks.ListAsync("", "", 10, default)).Items);
             LeaseGrant grant = await TestInstances.GrantedAsync(restored[1].Locks.AcquireAsync("l", s_try, default));
             await restored[0].Locks.ReleaseAsync("l", grant.LeaseId);
-            await site.PassAsync(120 * s_second);
-            Assert.Empty((await site.Observer.GetChildrenAsync($"{Root}/locks"))!.Names);
+            await cluster.PassAsync(120 * s_second);
+            Assert.Empty((await cluster.Observer.GetChildrenAsync($"{Root}/locks"))!.Names);
         });
 
     [Fact]
     public Task Try_gets_a_free_lock_although_more_dead_waiters_are_left_than_one_write_can_pause() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination crashing, Coordination staying) = (site.Start(network: network), site.StartDistant(1, latencyMs: 20)[0]);
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination crashing, Coordination staying) = (cluster.Start(network: network), cluster.StartDistant(1, latencyMs: 20)[0]);
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("l", s_try, default));
             _ = Enumerable.Range(0, 600).Select(i => crashing.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             network.Refuse(TimeSpan.FromHours(1));
             network.Cut();
-            await DeleteChildrenAsync(site, $"{Root}/sessions");
+            await DeleteChildrenAsync(cluster, $"{Root}/sessions");
 
             Assert.True(await staying.Locks.ReleaseAsync("l", held.LeaseId));
 
@@ -87,14 +87,14 @@ public sealed class LeasePagesTests
 
     [Fact]
     public Task Distant_instances_hand_over_a_paged_lock_without_errors_or_overlap() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [site.Start(), .. site.StartDistant(2, latencyMs: 20)];
+            Coordination[] instances = [cluster.Start(), .. cluster.StartDistant(2, latencyMs: 20)];
             int holders = 0;
 
             await Task.WhenAll(Enumerable.Range(0, 90).Select(CycleAsync));
 
-            Assert.Null(await site.Observer.ExistsAsync($"{Root}/locks/l"));
+            Assert.Null(await cluster.Observer.ExistsAsync($"{Root}/locks/l"));
 
             async Task CycleAsync(int client)
             {
@@ -104,7 +104,7 @@ public sealed class LeasePagesTests
                         instances[client % 3].Locks.AcquireAsync("l", Waiting((client * 3) + round), default)
                     );
                     Assert.Equal(1, ++holders);
-                    await site.PassAsync(s_second / 1000);
+                    await cluster.PassAsync(s_second / 1000);
                     holders--;
                     Assert.True(await instances[(client + round) % 3].Locks.ReleaseAsync("l", grant.LeaseId));
                 }
@@ -119,8 +119,10 @@ public sealed class LeasePagesTests
         }
     }
 
-    private static async Task DeleteChildrenAsync(VirtualSite site, string path) =>
-        await Task.WhenAll((await site.Observer.GetChildrenAsync(path))!.Names.Select(name => site.Observer.DeleteAsync($"{path}/{name}")));
+    private static async Task DeleteChildrenAsync(VirtualCluster cluster, string path) =>
+        await Task.WhenAll(
+            (await cluster.Observer.GetChildrenAsync(path))!.Names.Select(name => cluster.Observer.DeleteAsync($"{path}/{name}"))
+        );
 
     private static CoordinationOptions WithSmallPages(CoordinationOptions options) => options with { PageEntries = 2 };
 

@@ -34,16 +34,16 @@ public sealed class LongWaiterListTests
     [InlineData(20, 280)]
     [InlineData(500, 1)]
     public Task Handover_of_a_permit_writes_less_than_20_kB(int permits, int waiters) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            SemaphoreRecipe semaphores = site.Start(network: network).Semaphores;
+            VirtualNetwork network = cluster.NewNetwork();
+            SemaphoreRecipe semaphores = cluster.Start(network: network).Semaphores;
             await semaphores.SetAsync("s", permits, new StateCondition(), key: null, default);
             List<Task<PermitResult>> requests =
             [
                 .. Enumerable.Range(0, permits + waiters).Select(i => semaphores.AcquireAsync("s", Permit(i), default)),
             ];
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             long sent = network.BytesSent;
 
             for (int i = 0; i < Handovers; i++)
@@ -52,11 +52,11 @@ public sealed class LongWaiterListTests
                 requests.Remove(granted);
                 Assert.True(await semaphores.ReleaseAsync("s", ((PermitResult.Granted)await granted).Grant.LeaseId));
                 requests.Add(semaphores.AcquireAsync("s", Permit(permits + waiters + i), default));
-                await site.PassAsync(s_second / 10);
+                await cluster.PassAsync(s_second / 10);
             }
 
             Assert.InRange((network.BytesSent - sent) / Handovers, 0, 20_000);
-            LeaseDocument stored = await site.Observer.QueueAsync("s", "semaphores");
+            LeaseDocument stored = await cluster.Observer.QueueAsync("s", "semaphores");
             Assert.Equal(permits, stored.Held);
         });
 
@@ -78,18 +78,18 @@ public sealed class LongWaiterListTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Thousands_of_waiters_keep_their_positions_through_a_new_session_or_a_retry(bool retries) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(options => options with { SessionTimeout = s_second }, network);
-            await EnqueueAsync(site, instance, 3_000, default);
-            Waiter[] before = (await site.Observer.QueueAsync("l")).Waiters;
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(options => options with { SessionTimeout = s_second }, network);
+            await EnqueueAsync(cluster, instance, 3_000, default);
+            Waiter[] before = (await cluster.Observer.QueueAsync("l")).Waiters;
 
             if (retries)
             {
-                Coordination other = site.Start(network: network);
+                Coordination other = cluster.Start(network: network);
                 instance.Drain();
-                await site.PassAsync(s_second);
+                await cluster.PassAsync(s_second);
                 _ = Enumerable.Range(0, 3_000).Select(i => other.Locks.AcquireAsync("l", Options((i * 7 % 3_000) + 1), default)).ToList();
             }
             else
@@ -99,9 +99,9 @@ public sealed class LongWaiterListTests
                 network.Cut();
             }
 
-            await site.PassAsync(40 * s_second);
+            await cluster.PassAsync(40 * s_second);
 
-            Waiter[] after = (await site.Observer.QueueAsync("l")).Waiters;
+            Waiter[] after = (await cluster.Observer.QueueAsync("l")).Waiters;
             Assert.Equal(before.Select(waiter => waiter.Lease.Owner), after.Select(waiter => waiter.Lease.Owner));
             Assert.DoesNotContain(after, waiter => waiter.IsPaused || waiter.Session == before[0].Session);
             Assert.InRange(network.LargestRequest, 0, MaxRequestBytes);
@@ -109,29 +109,29 @@ public sealed class LongWaiterListTests
 
     [Fact]
     public Task Deleted_semaphore_ends_more_waits_and_deletes_more_pages_than_one_write_can() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe waiting = site.Start(options => options with { PageEntries = 2 }).Semaphores;
+            SemaphoreRecipe waiting = cluster.Start(options => options with { PageEntries = 2 }).Semaphores;
             await waiting.SetAsync("s", 1, new StateCondition(), key: null, default);
             await waiting.AcquireAsync("s", Permit(0), default);
             Task<PermitResult[]> results = Task.WhenAll(
                 Enumerable.Range(1, 300).Select(i => waiting.AcquireAsync("s", Permit(i), default))
             );
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
 
-            await site.Start().Semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "test" }, new StateCondition(), key: null);
-            await site.PassAsync(s_second);
+            await cluster.Start().Semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "test" }, new StateCondition(), key: null);
+            await cluster.PassAsync(s_second);
 
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/semaphores/s"));
-            Assert.DoesNotContain(await results.WaitAsync(10 * s_second, site.Clock), result => result is PermitResult.Granted);
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/semaphores/s"));
+            Assert.DoesNotContain(await results.WaitAsync(10 * s_second, cluster.Clock), result => result is PermitResult.Granted);
         });
 
     [Fact]
     public Task Distant_reader_is_not_starved_by_pages_that_live_shorter_than_its_round_trip() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination near = site.Start(options => options with { PageEntries = 2 });
-            Coordination far = site.StartDistant(1, latencyMs: 20)[0];
+            Coordination near = cluster.Start(options => options with { PageEntries = 2 });
+            Coordination far = cluster.StartDistant(1, latencyMs: 20)[0];
             await far.Locks.GetAsync("l", default);
             Task<LeaseResourceState> reading = far.Locks.GetAsync("l", default);
 
@@ -145,7 +145,7 @@ public sealed class LongWaiterListTests
                             LeaseGrant grant = await TestInstances.GrantedAsync(
                                 near.Locks.AcquireAsync("l", Options(i) with { Key = null }, default)
                             );
-                            await site.PassAsync(s_second / 500);
+                            await cluster.PassAsync(s_second / 500);
                             await near.Locks.ReleaseAsync("l", grant.LeaseId);
                         }
                     })
@@ -156,11 +156,11 @@ public sealed class LongWaiterListTests
 
     [Fact]
     public Task Queue_moves_on_after_a_page_of_waiters_is_lost() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start(options => options with { PageEntries = 2 });
-            List<Task<AcquireResult>> requests = await EnqueueAsync(site, instance, 4, default);
-            await DeleteFirstPageAsync(site);
+            Coordination instance = cluster.Start(options => options with { PageEntries = 2 });
+            List<Task<AcquireResult>> requests = await EnqueueAsync(cluster, instance, 4, default);
+            await DeleteFirstPageAsync(cluster);
 
             // The instance has the page in its cache, and notices the loss when it tries to delete the page.
             foreach (int i in (int[])[0, 1, 3])
@@ -169,22 +169,22 @@ public sealed class LongWaiterListTests
             }
 
             await TestInstances.GrantedAsync(requests[4]);
-            await Assert.ThrowsAnyAsync<CoordinationException>(() => requests[2].WaitAsync(15 * s_second, site.Clock));
+            await Assert.ThrowsAnyAsync<CoordinationException>(() => requests[2].WaitAsync(15 * s_second, cluster.Clock));
         });
 
     [Fact]
     public Task Lock_that_has_lost_a_page_of_holders_is_not_granted_until_it_is_force_released() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination first = site.StartWithoutSweeps(options => options with { PageEntries = 2 });
+            await using Coordination first = cluster.StartWithoutSweeps(options => options with { PageEntries = 2 });
             await first.Locks.AcquireAsync("l", Options(0) with { Mode = LockMode.Shared }, default);
             await first.Locks.AcquireAsync("l", Options(1) with { Mode = LockMode.Shared }, default);
             LeaseGrant last = await TestInstances.GrantedAsync(
                 first.Locks.AcquireAsync("l", Options(2) with { Mode = LockMode.Shared }, default)
             );
             await first.Locks.ReleaseAsync("l", last.LeaseId);
-            await DeleteFirstPageAsync(site);
-            Coordination second = site.Start();
+            await DeleteFirstPageAsync(cluster);
+            Coordination second = cluster.Start();
 
             await Assert.ThrowsAsync<WrongKindException>(() => second.Locks.AcquireAsync("l", Options(3), default));
 
@@ -196,11 +196,11 @@ public sealed class LongWaiterListTests
     /// Every release goes to another instance than the acquires, and no two changes share a write. That is the worst case.
     /// </summary>
     private static Task HandOverLockAsync(int waiters, int handovers) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination acquiring, Coordination releasing) = (site.Start(network: network), site.Start(network: network));
-            List<Task<AcquireResult>> requests = await EnqueueAsync(site, acquiring, waiters, default);
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination acquiring, Coordination releasing) = (cluster.Start(network: network), cluster.Start(network: network));
+            List<Task<AcquireResult>> requests = await EnqueueAsync(cluster, acquiring, waiters, default);
             Assert.Equal(waiters, (await acquiring.Locks.GetAsync("l", default)).QueueLength);
             Assert.Equal(waiters, (await releasing.Locks.GetAsync("l", default)).QueueLength);
             (long sent, long received) = (network.BytesSent, network.BytesReceived);
@@ -213,7 +213,7 @@ public sealed class LongWaiterListTests
                 if (i < Handovers)
                 {
                     requests.Add(acquiring.Locks.AcquireAsync("l", Options(requests.Count), default));
-                    await site.PassAsync(s_second / 10);
+                    await cluster.PassAsync(s_second / 10);
                 }
             }
 
@@ -223,44 +223,44 @@ public sealed class LongWaiterListTests
         });
 
     private static Task LoseWaitersAsync(string how, int waiters) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork[] networks = [site.NewNetwork(), site.NewNetwork()];
-            (Coordination going, Coordination staying) = (site.Start(network: networks[0]), site.Start(network: networks[1]));
+            VirtualNetwork[] networks = [cluster.NewNetwork(), cluster.NewNetwork()];
+            (Coordination going, Coordination staying) = (cluster.Start(network: networks[0]), cluster.Start(network: networks[1]));
             using var connections = new CancellationTokenSource();
-            LeaseGrant held = await TestInstances.GrantedAsync((await EnqueueAsync(site, going, waiters, connections.Token))[0]);
+            LeaseGrant held = await TestInstances.GrantedAsync((await EnqueueAsync(cluster, going, waiters, connections.Token))[0]);
             Task<AcquireResult> last = staying.Locks.AcquireAsync("l", Options(waiters + 1), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             switch (how)
             {
                 case "disconnect":
                     await connections.CancelAsync();
-                    await site.PassAsync(s_second / 1000);
+                    await cluster.PassAsync(s_second / 1000);
                     break;
                 case "shutdown":
                     going.Drain();
-                    await site.PassAsync(s_second);
+                    await cluster.PassAsync(s_second);
                     await going.DisposeAsync();
                     break;
                 default:
                     networks[0].Refuse(s_long);
                     networks[0].Cut();
-                    await site.PassAsync(13 * s_second);
+                    await cluster.PassAsync(13 * s_second);
                     break;
             }
 
             Assert.True(await (how == "disconnect" ? going : staying).Locks.ReleaseAsync("l", held.LeaseId));
 
-            await TestInstances.GrantedAsync(last.WaitAsync(s_second, site.Clock));
-            await site.PassAsync(100 * s_second);
-            Assert.Single((await site.Observer.GetChildrenAsync("/lockservice/locks/l"))!.Names);
+            await TestInstances.GrantedAsync(last.WaitAsync(s_second, cluster.Clock));
+            await cluster.PassAsync(100 * s_second);
+            Assert.Single((await cluster.Observer.GetChildrenAsync("/lockservice/locks/l"))!.Names);
             Assert.All(networks, network => Assert.InRange(network.LargestRequest, 0, MaxRequestBytes));
         });
 
     /// <returns>The holder's request, followed by the waiters' requests.</returns>
     private static async Task<List<Task<AcquireResult>>> EnqueueAsync(
-        VirtualSite site,
+        VirtualCluster cluster,
         Coordination instance,
         int waiters,
         CancellationToken cancellationToken
@@ -269,14 +269,14 @@ public sealed class LongWaiterListTests
         List<Task<AcquireResult>> requests = [instance.Locks.AcquireAsync("l", Options(0), cancellationToken)];
         await requests[0];
         requests.AddRange(Enumerable.Range(1, waiters).Select(i => instance.Locks.AcquireAsync("l", Options(i), cancellationToken)));
-        await site.PassAsync(2 * s_second);
+        await cluster.PassAsync(2 * s_second);
         return requests;
     }
 
-    private static async Task DeleteFirstPageAsync(VirtualSite site)
+    private static async Task DeleteFirstPageAsync(VirtualCluster cluster)
     {
-        IEnumerable<string> children = (await site.Observer.GetChildrenAsync("/lockservice/locks/l"))!.Names;
-        await site.Observer.DeleteAsync(
+        IEnumerable<string> children = (await cluster.Observer.GetChildrenAsync("/lockservice/locks/l"))!.Names;
+        await cluster.Observer.DeleteAsync(
             $"/lockservice/locks/l/{children.Single(name => name.EndsWith("-0", StringComparison.Ordinal))}",
             -1
         );

@@ -40,11 +40,11 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Uncontended_acquire_and_release_take_one_request_each() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // This instance runs no background tasks, so all its requests are the test's.
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LockRecipe locks = instance.Locks;
             LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", first.LeaseId);
@@ -59,11 +59,11 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Renewal_through_the_granting_instance_takes_one_request() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // This instance runs no background tasks, so all its requests are the test's.
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LockRecipe locks = instance.Locks;
             LeaseGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             int before = network.Requests;
@@ -92,27 +92,27 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
     [Fact]
     public Task Release_grants_a_local_waiter_in_the_same_transaction() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
-            await site.Observer.QueueIsAsync("report", 4);
+            await cluster.Observer.QueueIsAsync("report", 4);
 
             for (int left = 3; left > 0; left--)
             {
                 // Let the instance process the replies to the waiters' writes.
-                await site.PassAsync(TimeSpan.FromSeconds(1));
+                await cluster.PassAsync(TimeSpan.FromSeconds(1));
                 await locks.ReleaseAsync("report", held.LeaseId);
 
                 // The release has returned, so it is the last write to the lock's znode. The next holder's fencing token is the zxid of its
                 // grant. If the two zxids are equal, the release and the grant were one transaction.
-                Stat? directory = await site.Observer.ExistsAsync("/lockservice/locks/report");
+                Stat? directory = await cluster.Observer.ExistsAsync("/lockservice/locks/report");
                 Task<AcquireResult> granted = await Task.WhenAny(waiting);
                 waiting.Remove(granted);
                 held = await TestInstances.GrantedAsync(granted);
                 Assert.Equal(directory!.Value.ModifiedZxid, held.FencingToken);
-                await site.Observer.QueueIsAsync("report", left);
+                await cluster.Observer.QueueIsAsync("report", left);
             }
         });
 

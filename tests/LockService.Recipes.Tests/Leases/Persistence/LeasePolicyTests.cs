@@ -27,9 +27,9 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Released_locks_leave_no_znodes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 500)
@@ -40,9 +40,9 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
                     })
             );
 
-            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 
-            Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
+            Assert.Empty((await cluster.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
         });
 
     [Fact]
@@ -108,10 +108,10 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Write_to_one_lock_is_decided_again_if_a_lock_that_it_only_read_was_recreated_with_the_same_version() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination stale = site.StartWithoutSweeps();
-            Coordination other = site.Start();
+            await using Coordination stale = cluster.StartWithoutSweeps();
+            Coordination other = cluster.Start();
             LeaseGrant first = await TestInstances.GrantedAsync(
                 stale.Locks.AcquireAsync("read", s_hourTry with { Owner = "first" }, default)
             );
@@ -143,9 +143,9 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Write_that_would_add_a_second_exclusive_holder_fails_and_stores_nothing() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", new AcquireOptions { Owner = "first" }, default));
             LeaseStore store = instance.Get<LeaseStore>();
             var second = new Waiter
@@ -163,6 +163,6 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
                 )
             );
 
-            Assert.Single(await site.Observer.ContendersAsync("l"));
+            Assert.Single(await cluster.Observer.ContendersAsync("l"));
         });
 }

@@ -33,9 +33,9 @@ public sealed class LeaseRepairTests
     [InlineData(120, 0, 120)]
     [InlineData(0, 20, 50)]
     public Task Lock_stays_unavailable_for_the_ttl_and_the_lock_delay(int renewedTtl, int lockDelay, int unavailable) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination granting = site.StartWithoutSweeps())
+            await using (Coordination granting = cluster.StartWithoutSweeps())
             {
                 AcquireOptions options = s_holder with { LockDelay = TimeSpan.FromSeconds(lockDelay) };
                 LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", options, default));
@@ -45,11 +45,11 @@ public sealed class LeaseRepairTests
                 }
             }
 
-            await LoseAsync(site, "x");
+            await LoseAsync(cluster, "x");
             var log = new FakeLogCollector();
-            await using var other = new Coordination(site.Options(), site.Clock, log.NewFactory());
+            await using var other = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
 
-            Assert.InRange(await SecondsUntilGrantedAsync(site, other, "x"), unavailable, unavailable + 2);
+            Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), unavailable, unavailable + 2);
             Assert.Single(log.GetSnapshot(), line =>
                 line.Level == LogLevel.Error && line.Message.Contains("were missing", StringComparison.Ordinal)
             );
@@ -57,83 +57,83 @@ public sealed class LeaseRepairTests
 
     [Fact]
     public Task Countdown_of_the_lost_znode_does_not_apply_to_its_replacement() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination granting = site.StartWithoutSweeps();
+            await using Coordination granting = cluster.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
-            await site.PassAsync(s_ttl * 0.9);
-            await using (Coordination renewing = site.StartWithoutSweeps())
+            await cluster.PassAsync(s_ttl * 0.9);
+            await using (Coordination renewing = cluster.StartWithoutSweeps())
             {
                 Assert.NotNull(await renewing.Locks.RenewAsync("x", grant.LeaseId, null, default));
             }
 
-            await LoseAsync(site, "x");
+            await LoseAsync(cluster, "x");
 
-            Assert.InRange(await SecondsUntilGrantedAsync(site, site.Start(), "x"), 30, 32);
+            Assert.InRange(await SecondsUntilGrantedAsync(cluster, cluster.Start(), "x"), 30, 32);
         });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public Task Delayed_expiry_of_the_lost_znode_does_not_end_its_replacement(bool isRepairedFirst) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination slow = site.StartWithoutSweeps();
-            await using Coordination other = site.StartWithoutSweeps();
+            await using Coordination slow = cluster.StartWithoutSweeps();
+            await using Coordination other = cluster.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("x", s_holder, default));
             string path = Lease.Parse("/lockservice", grant.LeaseId)!.Path;
-            NodeData beforeRenewal = (await site.Observer.GetDataAsync(path))!;
+            NodeData beforeRenewal = (await cluster.Observer.GetDataAsync(path))!;
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
-            await LoseAsync(site, "x");
+            await LoseAsync(cluster, "x");
             if (isRepairedFirst)
             {
                 await RepairAsync(other);
             }
 
-            await slow.Get<LeaseExpiry>().ExpireAsync(site.Observer, path, beforeRenewal, default);
+            await slow.Get<LeaseExpiry>().ExpireAsync(cluster.Observer, path, beforeRenewal, default);
 
             Assert.False(await other.Locks.VerifyAsync("x", grant.FencingToken, default));
-            Assert.InRange(await SecondsUntilGrantedAsync(site, other, "x"), 29, 32);
+            Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), 29, 32);
         });
 
     [Fact]
     public Task Repaired_lease_cannot_be_renewed_from_a_cached_version() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination granting = site.StartWithoutSweeps();
-            Coordination other = site.Start();
+            await using Coordination granting = cluster.StartWithoutSweeps();
+            Coordination other = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
-            await site.PassAsync(s_ttl / 2);
-            await LoseAsync(site, "x");
+            await cluster.PassAsync(s_ttl / 2);
+            await LoseAsync(cluster, "x");
             await RepairAsync(other);
 
             // This instance has cached version 0. A znode with the same path would get the version that the other instance has counted down.
             Assert.Null(await granting.Locks.RenewAsync("x", grant.LeaseId, null, default));
 
-            Assert.InRange(await SecondsUntilGrantedAsync(site, other, "x"), 29, 32);
+            Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), 29, 32);
         });
 
     [Fact]
     public Task Lost_lease_that_was_never_renewed_ends_although_sweeps_save_its_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("x", s_holder with { Ttl = 8 * s_ttl }, default));
-            await site.PassAsync(7 * s_ttl);
-            await LoseAsync(site, "x");
+            await cluster.PassAsync(7 * s_ttl);
+            await LoseAsync(cluster, "x");
 
-            Assert.InRange(await SecondsUntilGrantedAsync(site, instance, "x"), 240, 242);
+            Assert.InRange(await SecondsUntilGrantedAsync(cluster, instance, "x"), 240, 242);
         });
 
     [Fact]
     public Task Lost_semaphore_lease_blocks_only_its_own_permits() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
             var permit = new PermitOptions { Owner = "holder", Limit = 2 };
             string lease = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default)).Grant.LeaseId;
-            await site.Observer.DeleteAsync(Lease.Parse("/lockservice", lease)!.Path);
+            await cluster.Observer.DeleteAsync(Lease.Parse("/lockservice", lease)!.Path);
 
             Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default));
             Assert.IsNotType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default));
@@ -141,39 +141,39 @@ public sealed class LeaseRepairTests
 
     [Fact]
     public Task Holder_can_neither_renew_nor_release_its_lost_lease_but_a_force_release_frees_the_lock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             LeaseGrant grant;
-            await using (Coordination granting = site.StartWithoutSweeps())
+            await using (Coordination granting = cluster.StartWithoutSweeps())
             {
                 grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             }
 
-            await LoseAsync(site, "x");
-            Coordination other = site.Start();
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await LoseAsync(cluster, "x");
+            Coordination other = cluster.Start();
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             Assert.Null(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
             Assert.False(await other.Locks.ReleaseAsync("x", grant.LeaseId));
             await other.Locks.ForceReleaseAsync("x", new ForceReleaseOptions { Caller = "admin" });
-            Assert.Empty(await site.Observer.ContendersAsync("x"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("x"));
         });
 
     [Fact]
     public Task Delayed_repair_does_not_let_a_stale_write_replace_the_holder_of_the_recreated_lock() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination slow = site.StartWithoutSweeps(network: network);
-            await using Coordination granting = site.StartWithoutSweeps();
-            await using Coordination other = site.StartWithoutSweeps();
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination slow = cluster.StartWithoutSweeps(network: network);
+            await using Coordination granting = cluster.StartWithoutSweeps();
+            await using Coordination other = cluster.StartWithoutSweeps();
             await slow.Locks.GetAsync("x", default);
             await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
-            await LoseAsync(site, "x");
+            await LoseAsync(cluster, "x");
 
             network.StallAtNext(RequestKind.MultiRead, TimeSpan.FromSeconds(1));
             Task delayed = RepairAsync(slow);
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             await RepairAsync(other);
             await other.Locks.ForceReleaseAsync("x", new ForceReleaseOptions { Caller = "admin" });
             await TestInstances.GrantedAsync(other.Locks.AcquireAsync("x", s_holder with { Owner = "next" }, default));
@@ -184,53 +184,53 @@ public sealed class LeaseRepairTests
             await granting.Locks.AcquireAsync("x", s_waiter with { Wait = TimeSpan.FromSeconds(1) }, default);
 
             Assert.Equal("next", Assert.Single((await other.Locks.GetAsync("x", default)).Holders).Owner);
-            Assert.Single(await site.Observer.ContendersAsync("x"));
+            Assert.Single(await cluster.Observer.ContendersAsync("x"));
         });
 
     [Fact]
     public Task Concurrent_repairs_of_different_locks_all_succeed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
+            await using Coordination instance = cluster.StartWithoutSweeps();
             string[] names = [.. Enumerable.Range(0, 20).Select(i => $"x{i}")];
             foreach (string name in names)
             {
                 await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_holder, default));
-                await LoseAsync(site, name);
+                await LoseAsync(cluster, name);
             }
 
             await Task.WhenAll(names.Select(name => RepairAsync(instance, name)));
 
             foreach (string name in names)
             {
-                Assert.Single(await site.Observer.ContendersAsync(name));
+                Assert.Single(await cluster.Observer.ContendersAsync(name));
             }
         });
 
     [Fact]
     public Task Saved_lease_times_fit_a_znode_whatever_the_names() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             AcquireOptions options = s_holder with { Ttl = TimeSpan.FromMinutes(10) };
             await Task.WhenAll(
                 Enumerable.Range(0, 950).Select(i => instance.Locks.AcquireAsync($"{i:D4}{new string('+', 196)}", options, default))
             );
-            await site.PassAsync(TimeSpan.FromMinutes(5));
+            await cluster.PassAsync(TimeSpan.FromMinutes(5));
 
-            Assert.NotEmpty(SavedLeaseTime.Parse(await site.Observer.GetDataAsync("/lockservice/lease-times")));
+            Assert.NotEmpty(SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times")));
         });
 
     [Fact]
     public Task Election_has_no_leader_for_a_ttl_after_the_lease_of_its_leader_is_lost() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ElectionRecipe elections = site.Start().Elections;
+            ElectionRecipe elections = cluster.Start().Elections;
             await elections.CampaignAsync("x", new() { Candidate = "first", Ttl = s_ttl }, default);
-            ReadBatchResult listed = await site.Observer.ReadAsync(new ReadBatch().GetChildren("/lockservice/elections/x"));
-            await site.Observer.DeleteAsync($"/lockservice/elections/x/{listed.Children(0)![0]}");
+            ReadBatchResult listed = await cluster.Observer.ReadAsync(new ReadBatch().GetChildren("/lockservice/elections/x"));
+            await cluster.Observer.DeleteAsync($"/lockservice/elections/x/{listed.Children(0)![0]}");
             Task<CampaignResult> next = elections.CampaignAsync("x", new() { Candidate = "next", Wait = 2 * s_ttl }, default);
-            await site.PassAsync(0.99 * s_ttl);
+            await cluster.PassAsync(0.99 * s_ttl);
 
             Assert.Null((await elections.GetAsync("x", default)).Leader);
             Assert.IsNotType<CampaignResult.Elected>(await elections.CampaignAsync("x", new() { Candidate = "third" }, default));
@@ -240,13 +240,13 @@ public sealed class LeaseRepairTests
     private static Task RepairAsync(Coordination instance, string name = "x") =>
         instance.Get<LeaseRepair>().RepairAsync($"/lockservice/locks/{name}", instance.Get<CommitPipelines>().NewDeadline());
 
-    private static async Task LoseAsync(VirtualSite site, string name) =>
-        await site.Observer.DeleteAsync($"/lockservice/locks/{name}/{(await site.Observer.ContendersAsync(name))[0]}");
+    private static async Task LoseAsync(VirtualCluster cluster, string name) =>
+        await cluster.Observer.DeleteAsync($"/lockservice/locks/{name}/{(await cluster.Observer.ContendersAsync(name))[0]}");
 
-    private static async Task<double> SecondsUntilGrantedAsync(VirtualSite site, Coordination instance, string name)
+    private static async Task<double> SecondsUntilGrantedAsync(VirtualCluster cluster, Coordination instance, string name)
     {
-        TimeSpan since = site.Now;
+        TimeSpan since = cluster.Now;
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, s_waiter, default));
-        return (site.Now - since).TotalSeconds;
+        return (cluster.Now - since).TotalSeconds;
     }
 }

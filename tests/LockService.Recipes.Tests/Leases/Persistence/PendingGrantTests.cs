@@ -22,9 +22,9 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Losers_of_a_race_for_a_lock_see_the_token_of_the_winner() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
 
             AcquireResult[] results = await RaceAsync(locks.ReleaseAsync("l", first.LeaseId), () =>
@@ -37,9 +37,9 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Losers_of_a_race_for_a_permit_see_the_token_of_the_winner() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
             var permit = new PermitOptions { Owner = "racer", Limit = 1 };
             var first = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", permit, default));
 
@@ -53,9 +53,9 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Losers_of_an_election_see_the_term_of_the_winner() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            ElectionRecipe elections = site.Start().Elections;
+            ElectionRecipe elections = cluster.Start().Elections;
             Leadership first = await TestElections.ElectedAsync(elections.CampaignAsync("e", TestElections.Candidate("first"), default));
 
             CampaignResult[] results = await RaceAsync(elections.ResignAsync("e", first.LeaseId), () =>
@@ -68,9 +68,9 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Raising_a_limit_returns_the_tokens_of_the_waiters_that_it_admits() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            SemaphoreRecipe semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
             var permit = new PermitOptions
             {
                 Owner = "waiter",
@@ -79,7 +79,7 @@ public sealed class PendingGrantTests
             };
             var first = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", permit, default));
             Task<PermitResult> waiting = semaphores.AcquireAsync("s", permit, default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             SemaphoreState? state = await semaphores.SetAsync("s", 2, StateCondition.None, null, default);
 
@@ -89,13 +89,13 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Writer_that_times_out_sees_the_token_of_the_reader_that_it_unblocks() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             AcquireOptions shared = s_wait with { Mode = LockMode.Shared };
             LeaseGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
             Task<AcquireResult> writer = locks.AcquireAsync("l", s_wait with { Wait = 2 * s_second }, default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             LeaseGrant second = await TestInstances.GrantedAsync(locks.AcquireAsync("l", shared, default));
 
@@ -105,19 +105,19 @@ public sealed class PendingGrantTests
 
     [Fact]
     public Task Request_is_not_rejected_because_of_a_waiter_that_leaves_in_the_same_write() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            LockRecipe locks = site.Start(network: network).Locks;
+            VirtualNetwork network = cluster.NewNetwork();
+            LockRecipe locks = cluster.Start(network: network).Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task leaving = locks.AcquireAsync("l", s_wait, hangUp.Token);
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
 
             // The next three changes queue up behind the read of this request, and share one write.
             network.Stall(s_second);
             Task<AcquireResult> earlier = locks.AcquireAsync("l", s_try, default);
-            await site.PassAsync(s_second / 10);
+            await cluster.PassAsync(s_second / 10);
             Task<bool> release = locks.ReleaseAsync("l", held.LeaseId);
             Task<AcquireResult> next = locks.AcquireAsync("l", s_try, default);
             await hangUp.CancelAsync();

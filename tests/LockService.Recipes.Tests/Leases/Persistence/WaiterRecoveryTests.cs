@@ -22,47 +22,47 @@ public sealed class WaiterRecoveryTests
 
     [Fact]
     public Task Remaining_readers_are_granted_after_the_instance_that_granted_the_first_batch_dies() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination staying = site.Start();
-            Task<AcquireResult>[] readers = await GrantedByDyingInstanceAsync(site, staying, LeaseDocument.MaxGrants + 10);
+            Coordination staying = cluster.Start();
+            Task<AcquireResult>[] readers = await GrantedByDyingInstanceAsync(cluster, staying, LeaseDocument.MaxGrants + 10);
 
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
             Assert.Equal(readers.Length, readers.Count(reader => reader.IsCompletedSuccessfully));
         });
 
     [Fact]
     public Task New_reader_gets_a_response_after_the_instance_that_was_granting_a_batch_dies() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination staying = site.Start();
-            await GrantedByDyingInstanceAsync(site, staying, 3 * LeaseDocument.MaxGrants);
+            Coordination staying = cluster.Start();
+            await GrantedByDyingInstanceAsync(cluster, staying, 3 * LeaseDocument.MaxGrants);
 
             Task<AcquireResult> newcomer = staying.Locks.AcquireAsync("l", s_hourTry with { Mode = LockMode.Shared }, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(500));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(500));
 
             Assert.True(newcomer.IsCompleted);
         });
 
     [Fact]
     public Task Waiter_of_a_new_instance_is_not_dropped_by_a_concurrent_liveness_check() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork far = site.NewNetwork();
-            await using Coordination looking = site.StartWithoutSweeps(network: far);
-            Coordination holding = site.Start();
+            VirtualNetwork far = cluster.NewNetwork();
+            await using Coordination looking = cluster.StartWithoutSweeps(network: far);
+            Coordination holding = cluster.Start();
             await TestInstances.GrantedAsync(holding.Locks.AcquireAsync("l", s_hourTry, default));
             await TestInstances.GrantedAsync(looking.Locks.AcquireAsync("other", s_hourTry, default));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             far.Latency = TimeSpan.FromMilliseconds(100);
 
             Task looked = looking.Get<WaiterRecovery>().RecoverAsync(LeaseResource.At("/lockservice/locks/l"));
-            await site.PassAsync(TimeSpan.FromMilliseconds(120));
-            Coordination starting = site.Start();
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(120));
+            Coordination starting = cluster.Start();
             Task<AcquireResult> waiting = starting.Locks.AcquireAsync("l", s_hourWait, default);
             await looked;
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             Assert.False(waiting.IsCompleted);
             Assert.Equal(1, (await holding.Locks.GetAsync("l", default)).QueueLength);
@@ -70,36 +70,36 @@ public sealed class WaiterRecoveryTests
 
     [Fact]
     public Task Waiter_removed_after_its_session_expired_fails_and_is_never_granted() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(s_patient, network);
-            LockRecipe other = site.Start().Locks;
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(s_patient, network);
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
             network.Stall(s_expired);
 
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
             await other.ReleaseAsync("report", held.LeaseId);
             LeaseGrant next = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
-            Assert.Equal(next.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
+            Assert.Equal(next.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("another", s_try, default));
         });
 
     [Fact]
     public Task Keyed_waiter_of_a_dead_instance_is_skipped_and_then_removed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination dead, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination dead, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_bobWait, default));
             Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Disconnect(network, 600 * s_second);
-            await site.PassAsync(15 * s_second);
+            await cluster.PassAsync(15 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
             LeaseGrant next = await TestInstances.GrantedAsync(
@@ -107,22 +107,22 @@ public sealed class WaiterRecoveryTests
             );
             await healthy.Locks.ReleaseAsync("a", next.LeaseId);
 
-            await Task.WhenAll(original, site.PassAsync(30 * s_second));
-            Assert.Null(await site.Observer.GetDataAsync("/lockservice/locks/a"));
+            await Task.WhenAll(original, cluster.PassAsync(30 * s_second));
+            Assert.Null(await cluster.Observer.GetDataAsync("/lockservice/locks/a"));
         });
 
     /// <summary>
     /// Queues many readers, then releases the lock through an instance that dies after its first write. One write grants at most
     /// <c>LeaseDocument.MaxGrants</c> leases, so the remaining readers are left waiting.
     /// </summary>
-    private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(VirtualSite site, Coordination staying, int count)
+    private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(VirtualCluster cluster, Coordination staying, int count)
     {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination dying = site.StartWithoutSweeps(network: network);
+        VirtualNetwork network = cluster.NewNetwork();
+        Coordination dying = cluster.StartWithoutSweeps(network: network);
         // Warm up: the first grant to another instance creates the parent znodes that later grants need.
         LeaseGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_hourTry, default));
         Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_hourWait, default);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
         await dying.Locks.ReleaseAsync("other", first.LeaseId);
         await TestInstances.GrantedAsync(second);
 
@@ -132,11 +132,11 @@ public sealed class WaiterRecoveryTests
             .. Enumerable.Range(0, count).Select(_ => staying.Locks.AcquireAsync("l", s_hourWait with { Mode = LockMode.Shared }, default)),
         ];
         // Let the cache expire, so that the instance reads the queue before it writes.
-        await site.PassAsync(TimeSpan.FromSeconds(12));
+        await cluster.PassAsync(TimeSpan.FromSeconds(12));
         network.DropNextReply(RequestKind.Multi);
         network.Refuse(TimeSpan.FromHours(1));
         _ = dying.Locks.ReleaseAsync("l", held.LeaseId).ContinueWith(release => release.Exception, TaskScheduler.Default);
-        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+        await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
         Assert.Equal(LeaseDocument.MaxGrants, readers.Count(reader => reader.IsCompletedSuccessfully));
         return readers;
     }

@@ -12,9 +12,9 @@ internal static class Zxids
 
     internal static KeyedRequest NewKey() => TestKeys.Request("k");
 
-    internal static async Task<long> RecordZxidAsync(VirtualSite site) =>
-        (await StatAsync(site, $"idempotency/{s_key.Shard}/{s_key.Digest}")).CreatedZxid;
+    internal static async Task<long> RecordZxidAsync(VirtualCluster cluster) =>
+        (await StatAsync(cluster, $"idempotency/{s_key.Shard}/{s_key.Digest}")).CreatedZxid;
 
-    internal static async Task<Stat> StatAsync(VirtualSite site, string path) =>
-        (await site.Observer.GetDataAsync($"/lockservice/{path}"))!.Stat;
+    internal static async Task<Stat> StatAsync(VirtualCluster cluster, string path) =>
+        (await cluster.Observer.GetDataAsync($"/lockservice/{path}"))!.Stat;
 }

@@ -17,7 +17,7 @@ namespace LockService.Recipes.Tests.Leases.Reading;
 /// </summary>
 public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private readonly Dictionary<Subscription<LeaseEvent>, Queue<LeaseEvent>> _unread = [];
     private TestInstances _instances = null!;
 
@@ -47,45 +47,45 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     [Fact]
     public Task Lease_that_ends_before_the_listening_instance_reads_it_yields_a_snapshot_instead_of_an_event() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork slow = site.NewNetwork();
+            VirtualNetwork slow = cluster.NewNetwork();
             slow.Latency = TimeSpan.FromMilliseconds(20);
-            Coordination listening = site.Start(network: slow);
-            Coordination other = site.Start();
+            Coordination listening = cluster.Start(network: slow);
+            Coordination other = cluster.Start();
             using Subscription<LeaseEvent> locks = await listening.Locks.ListenAsync("e", null, default);
             using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
-            await locks.ReadAsync(s_patience, default);
-            await elections.ReadAsync(s_patience, default);
+            await locks.ReadAsync(s_timeout, default);
+            await elections.ReadAsync(s_timeout, default);
 
             LeaseGrant hold = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
             await other.Locks.ReleaseAsync("e", hold.LeaseId);
             Leadership leader = await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
             await other.Elections.ResignAsync("e", leader.LeaseId);
 
-            Assert.Empty(Assert.Single(await locks.ReadAsync(s_patience, default)).State!.Holders);
-            Assert.Null(Assert.Single(await elections.ReadAsync(s_patience, default)).State!.Leader);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Assert.Empty(Assert.Single(await locks.ReadAsync(s_timeout, default)).State!.Holders);
+            Assert.Null(Assert.Single(await elections.ReadAsync(s_timeout, default)).State!.Leader);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             await TestInstances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
             await TestElections.ElectedAsync(other.Elections.CampaignAsync("e", TestElections.Candidate("b"), default));
             Assert.Equal(
                 (LeaseEventType.Acquired, "me"),
-                Assert.Single(await locks.ReadAsync(s_patience, default)) is var held ? (held.Type, held.Owner) : default
+                Assert.Single(await locks.ReadAsync(s_timeout, default)) is var held ? (held.Type, held.Owner) : default
             );
             Assert.Equal(
                 (ElectionEventType.Elected, "b"),
-                Assert.Single(await elections.ReadAsync(s_patience, default)) is var led ? (led.Type, led.Candidate) : default
+                Assert.Single(await elections.ReadAsync(s_timeout, default)) is var led ? (led.Type, led.Candidate) : default
             );
         });
 
     [Fact]
     public Task Lease_stream_reports_its_release_even_if_events_of_another_lease_were_missed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork slow = site.NewNetwork();
+            VirtualNetwork slow = cluster.NewNetwork();
             slow.Latency = TimeSpan.FromMilliseconds(20);
-            Coordination listening = site.Start(network: slow);
-            Coordination other = site.Start();
+            Coordination listening = cluster.Start(network: slow);
+            Coordination other = cluster.Start();
             AcquireOptions shared = s_try with { Mode = LockMode.Shared };
             LeaseGrant mine = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
             using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
@@ -97,7 +97,7 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             IReadOnlyList<LeaseEvent> told = [];
             while (told.Count == 0)
             {
-                told = await events!.ReadAsync(s_patience, default);
+                told = await events!.ReadAsync(s_timeout, default);
             }
 
             Assert.Equal((LeaseEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
@@ -214,7 +214,7 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         for (int read = 0; unread.Count == 0; read++)
         {
             Assert.True(read < 4, "nothing happens");
-            foreach (LeaseEvent next in await events.ReadAsync(s_patience, default))
+            foreach (LeaseEvent next in await events.ReadAsync(s_timeout, default))
             {
                 unread.Enqueue(next);
             }

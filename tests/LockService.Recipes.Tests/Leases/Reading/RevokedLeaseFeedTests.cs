@@ -42,9 +42,9 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
     [InlineData(false)]
     [InlineData(true)]
     public Task Member_that_is_removed_or_replaced_is_reported_as_revoked(bool isReplaced) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
             var join = new JoinOptions { Member = "ann" };
             MemberLease member = (await one.Groups.JoinAsync("g", join, default))!;
             using Subscription<RevokedLease> revoked = await one.Leases.ListenToRevokedAsync(null, default);

@@ -180,21 +180,21 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
     [Fact]
     public Task Waiter_revoked_before_its_instance_sees_the_grant_gets_a_retryable_error() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             StoreUnavailableException error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
-                RevokeUnseenGrantAsync(site, s_wait)
+                RevokeUnseenGrantAsync(cluster, s_wait)
             );
 
             Assert.Contains("force-released", error.Message, StringComparison.Ordinal);
-            Assert.IsType<AcquireResult.Granted>(await site.Start().Locks.AcquireAsync("report", s_try, default));
+            Assert.IsType<AcquireResult.Granted>(await cluster.Start().Locks.AcquireAsync("report", s_try, default));
         });
 
     [Fact]
     public Task Waiter_with_an_idempotency_key_revoked_before_its_instance_sees_the_grant_learns_that_its_lease_has_ended() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            AcquireResult result = await RevokeUnseenGrantAsync(site, s_wait with { Key = TestKeys.Request("waiter") });
+            AcquireResult result = await RevokeUnseenGrantAsync(cluster, s_wait with { Key = TestKeys.Request("waiter") });
 
             Assert.IsType<AcquireResult.Ended>(result);
         });
@@ -252,10 +252,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
     [Fact]
     public Task Stalled_force_release_revokes_no_lease_after_its_retry_has_succeeded() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination a, Coordination b) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination a, Coordination b) = (cluster.Start(network: network), cluster.Start());
             var shared = new AcquireOptions
             {
                 Owner = "me",
@@ -278,13 +278,13 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
     /// <summary>Hands the lock to a waiter and revokes its lease, while the waiter's instance receives nothing from ZooKeeper.</summary>
     /// <returns>The result of the waiter's request.</returns>
-    private static async Task<AcquireResult> RevokeUnseenGrantAsync(VirtualSite site, AcquireOptions waiter)
+    private static async Task<AcquireResult> RevokeUnseenGrantAsync(VirtualCluster cluster, AcquireOptions waiter)
     {
-        VirtualNetwork network = site.NewNetwork();
-        LockRecipe locks = site.Start().Locks;
+        VirtualNetwork network = cluster.NewNetwork();
+        LockRecipe locks = cluster.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        Task<AcquireResult> waiting = site.Start(network: network).Locks.AcquireAsync("report", waiter, default);
-        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+        Task<AcquireResult> waiting = cluster.Start(network: network).Locks.AcquireAsync("report", waiter, default);
+        await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
 
         network.Stall(TimeSpan.FromMilliseconds(500), ProxyDirections.ToClient);
         await locks.ReleaseAsync("report", held.LeaseId);

@@ -19,15 +19,15 @@ public sealed class LeaseTerminatorTests
 {
     [Fact]
     public Task Attempt_to_expire_a_lease_that_was_just_renewed_fails_promptly() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination observing = site.StartWithoutSweeps();
-            Coordination renewing = site.Start();
+            await using Coordination observing = cluster.StartWithoutSweeps();
+            Coordination renewing = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_hourTry, default));
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
             SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
             Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
-            TimeSpan began = site.Now;
+            TimeSpan began = cluster.Now;
 
             Assert.False(
                 await observing
@@ -39,7 +39,7 @@ public sealed class LeaseTerminatorTests
                     )
             );
 
-            Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+            Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
             Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
         });
 
@@ -47,9 +47,9 @@ public sealed class LeaseTerminatorTests
     [InlineData(true)]
     [InlineData(false)]
     public Task Lock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(bool inTransaction) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_hourTry, default))).LeaseId;
             await instance.Configuration.PutAsync("k", TestTransactions.Value("0") with { LeaseId = lease }, StateCondition.None, null);
             string ended = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("c", s_hourTry, default))).LeaseId;

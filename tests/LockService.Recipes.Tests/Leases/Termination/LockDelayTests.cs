@@ -27,14 +27,14 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     [Fact]
     public Task Lock_delay_after_an_expiry_rejects_acquires_and_grants_the_waiter_when_it_ends() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
-            LockRecipe other = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
             Task<AcquireResult> waiting = other.AcquireAsync("report", s_wait, default);
-            await site.Observer.IsClosedAsync("report");
-            TimeSpan closed = site.Now - TimeSpan.FromMilliseconds(20);
+            await cluster.Observer.IsClosedAsync("report");
+            TimeSpan closed = cluster.Now - TimeSpan.FromMilliseconds(20);
 
             var refused = Assert.IsType<AcquireResult.Held>(await other.AcquireAsync("report", s_try, default));
             LeaseResourceState state = await locks.GetAsync("report", default);
@@ -45,7 +45,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Assert.InRange(state.RemainingDelay!.Value, s_delay - TimeSpan.FromMilliseconds(50), s_delay);
             Assert.Equal(1, state.QueueLength);
             LeaseGrant next = await TestInstances.GrantedAsync(waiting);
-            site.AssertTook(closed, s_delay);
+            cluster.AssertTook(closed, s_delay);
             Assert.True(next.FencingToken > held.FencingToken);
             Assert.Null((await locks.GetAsync("report", default)).RemainingDelay);
         });
@@ -65,16 +65,16 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     [Fact]
     public Task Lock_delay_setting_survives_renewals() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10), Ttl = TimeSpan.FromSeconds(1) }, default)
             );
 
             await locks.RenewAsync("report", held.LeaseId, TimeSpan.FromSeconds(2), default);
 
-            await site.Observer.IsClosedAsync("report");
+            await cluster.Observer.IsClosedAsync("report");
         });
 
     [Fact]
@@ -115,16 +115,16 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     [Fact]
     public Task Lock_delay_of_one_shared_holder_keeps_the_other_holders_and_admits_no_new_ones() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe locks = site.Start().Locks;
+            LockRecipe locks = cluster.Start().Locks;
             LeaseGrant first = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared, LockDelay = TimeSpan.FromMinutes(10) }, default)
             );
             LeaseGrant second = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)
             );
-            await site.Observer.IsClosedAsync("report");
+            await cluster.Observer.IsClosedAsync("report");
 
             LeaseResourceState state = await locks.GetAsync("report", default);
 
@@ -138,10 +138,10 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     [Fact]
     public Task Concurrent_expiry_by_two_instances_starts_one_lock_delay() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            LockRecipe one = site.Start().Locks;
-            LockRecipe two = site.Start().Locks;
+            LockRecipe one = cluster.Start().Locks;
+            LockRecipe two = cluster.Start().Locks;
             string[] names = [.. Enumerable.Range(0, 20).Select(i => $"l{i}")];
             await Task.WhenAll(
                 names.Select(name =>
@@ -150,14 +150,14 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             );
             await Task.WhenAll(names.Select(name => two.GetAsync(name, default)));
 
-            await Task.WhenAll(names.Select(site.Observer.IsClosedAsync));
+            await Task.WhenAll(names.Select(cluster.Observer.IsClosedAsync));
 
             // Both instances try to expire each lease. Give the instance that lost the race time to retry, which must not add a second lock
             // delay.
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
             foreach (string name in names)
             {
-                Assert.True(Assert.Single((await site.Observer.QueueAsync(name)).Holders).IsDelay);
+                Assert.True(Assert.Single((await cluster.Observer.QueueAsync(name)).Holders).IsDelay);
             }
         });
 
@@ -166,35 +166,35 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [InlineData(nameof(VirtualNetwork.CutBeforeForwarding))]
     [InlineData(nameof(VirtualNetwork.ResetInMidReply))]
     public Task Expiry_with_a_lost_reply_starts_one_lock_delay_that_ends_on_time(string fault) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_short, default));
             network.Strike(fault, RequestKind.Multi);
-            await site.Observer.IsClosedAsync("report");
+            await cluster.Observer.IsClosedAsync("report");
             // The instance starts timing the delay when it has reconnected and learned that its write was applied.
             await Eventually.TrueAsync("the instance has reconnected", () => instance.Status.Connected);
-            TimeSpan closed = site.Now - TimeSpan.FromMilliseconds(20);
+            TimeSpan closed = cluster.Now - TimeSpan.FromMilliseconds(20);
 
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
 
             Assert.False(network.IsFaultWaiting);
-            site.AssertTook(closed, s_delay);
+            cluster.AssertTook(closed, s_delay);
         });
 
     [Fact]
     public Task Lock_delay_of_a_stopped_instance_is_ended_by_another_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination closing = site.Start();
-            Coordination staying = site.Start(o => o with { SweepInterval = TimeSpan.FromSeconds(1) });
+            Coordination closing = cluster.Start();
+            Coordination staying = cluster.Start(o => o with { SweepInterval = TimeSpan.FromSeconds(1) });
             await TestInstances.GrantedAsync(closing.Locks.AcquireAsync("report", s_short, default));
-            await site.Observer.IsClosedAsync("report");
+            await cluster.Observer.IsClosedAsync("report");
 
             await closing.DisposeAsync();
 
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
             await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("report", s_try, default));
         });
 

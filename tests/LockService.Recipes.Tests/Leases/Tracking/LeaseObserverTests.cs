@@ -22,9 +22,9 @@ public sealed class LeaseObserverTests
 {
     [Fact]
     public Task Lease_tracked_by_several_instances_expires_exactly_once() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => site.Start())];
+            Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => cluster.Start())];
             LeaseGrant held = await TestInstances.GrantedAsync(
                 instances[0].Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
             );
@@ -51,9 +51,9 @@ public sealed class LeaseObserverTests
 
     [Fact]
     public Task Shared_leases_of_a_stopped_instance_expire_together_after_one_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination granting = site.Start();
+            Coordination granting = cluster.Start();
             for (int i = 0; i < 10; i++)
             {
                 await TestInstances.GrantedAsync(
@@ -61,22 +61,22 @@ public sealed class LeaseObserverTests
                 );
             }
 
-            LockRecipe waiting = site.Start().Locks;
-            TimeSpan came = site.Now;
+            LockRecipe waiting = cluster.Start().Locks;
+            TimeSpan came = cluster.Now;
             Task<AcquireResult> writer = waiting.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
-            await site.Observer.QueueIsAsync("report", 11);
+            await cluster.Observer.QueueIsAsync("report", 11);
             await granting.DisposeAsync();
 
             await TestInstances.GrantedAsync(writer);
-            site.AssertTook(came, TimeSpan.FromSeconds(3));
+            cluster.AssertTook(came, TimeSpan.FromSeconds(3));
         });
 
     [Fact]
     public Task Overdue_leases_are_not_retried_in_a_loop_during_an_outage() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(
                 o => o with { StoreDeadline = TimeSpan.FromMilliseconds(100) },
                 network
             );
@@ -92,7 +92,7 @@ public sealed class LeaseObserverTests
                 instance.Get<SessionManager>(),
                 instance.Get<SharedClock>(),
                 instance.Get<InstanceCount>(),
-                site.Clock
+                cluster.Clock
             );
             await using var observer = new LeaseObserver(
                 leases,
@@ -100,13 +100,13 @@ public sealed class LeaseObserverTests
                 instance.Get<SessionManager>(),
                 instance.Get<StoreReader>(),
                 new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreReader>(), instance.Get<CoordinationOptions>()),
-                site.Clock,
+                cluster.Clock,
                 logger
             );
             observer.Start();
 
             leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), LeaseType.Resource);
-            await site.PassAsync(TimeSpan.FromSeconds(4));
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
 
             Assert.Empty(logger.Collector.GetSnapshot());
         });

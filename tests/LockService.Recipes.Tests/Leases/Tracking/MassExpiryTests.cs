@@ -28,13 +28,13 @@ public sealed class MassExpiryTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Leases_that_a_client_waits_for_or_reads_expire_within_1s_despite_a_backlog(bool atOtherInstance) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination granting = site.Start(network: network);
-            await site.PassAsync(s_second);
-            Coordination probing = atOtherInstance ? site.Start() : granting;
-            await site.PassAsync(s_second);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination granting = cluster.Start(network: network);
+            await cluster.PassAsync(s_second);
+            Coordination probing = atOtherInstance ? cluster.Start() : granting;
+            await cluster.PassAsync(s_second);
 
             // These 4,000 leases expire together, and the instance needs a while to end them all. The leases that the test checks below are
             // granted later, so they are at the end of that backlog.
@@ -42,7 +42,7 @@ public sealed class MassExpiryTests
             await AcquireOneOfEachKindAsync(granting);
             LeaseGrant verified = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("verified", s_dead, default));
             LeaseGrant inspected = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("inspected", s_dead, default));
-            TimeSpan expiry = site.Now + s_ttl;
+            TimeSpan expiry = cluster.Now + s_ttl;
             network.Latency = TimeSpan.FromMilliseconds(15);
 
             var before = TimeSpan.FromSeconds(-5);
@@ -70,15 +70,15 @@ public sealed class MassExpiryTests
             string?[] failures = await Task.WhenAll(
                 probes.Select(async probe =>
                 {
-                    await site.PassAsync(expiry + probe.At - site.Now);
+                    await cluster.PassAsync(expiry + probe.At - cluster.Now);
                     bool succeeded = await probe.Succeeds();
-                    TimeSpan lateness = site.Now - expiry;
+                    TimeSpan lateness = cluster.Now - expiry;
                     return succeeded && lateness <= s_second ? null : $"{probe.Name}: {succeeded} after {lateness}";
                 })
             );
 
             Assert.Equal("", string.Join('\n', failures.OfType<string>()));
-            Assert.InRange(await CountLocksAsync(site), 2_000, 4_100);
+            Assert.InRange(await CountLocksAsync(cluster), 2_000, 4_100);
         });
 
     [Fact]
@@ -90,10 +90,10 @@ public sealed class MassExpiryTests
 
     [Fact]
     public Task Message_leases_and_delays_end_at_most_1s_late_despite_expiry_backlogs_of_locks_and_other_queues() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             QueueRecipe queues = instance.Queues;
             await AcquireManyAsync(instance, 1_500);
             await queues.SetAsync("leased", new QueueSettings { Backoff = TimeSpan.Zero }, StateCondition.None, null, default);
@@ -101,7 +101,7 @@ public sealed class MassExpiryTests
             await DelayMessagesAsync(queues, "crowded-delays", 1_500);
             await LeaseMessagesAsync(queues, "leased", 1);
             await DelayMessagesAsync(queues, "delayed", 1);
-            TimeSpan expiry = site.Now + s_ttl;
+            TimeSpan expiry = cluster.Now + s_ttl;
             network.Latency = TimeSpan.FromMilliseconds(15);
 
             IReadOnlyList<LeasedMessage>[] received = await Task.WhenAll(
@@ -110,27 +110,27 @@ public sealed class MassExpiryTests
             );
 
             Assert.All(received, messages => Assert.Single(messages));
-            Assert.InRange(site.Now - expiry, TimeSpan.Zero, s_second);
-            Assert.NotEqual(0, await CountLocksAsync(site));
+            Assert.InRange(cluster.Now - expiry, TimeSpan.Zero, s_second);
+            Assert.NotEqual(0, await CountLocksAsync(cluster));
         });
 
     private static Task DrainAsync(int leases) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await AcquireManyAsync(instance, leases);
-            TimeSpan expiry = site.Now + s_ttl;
+            TimeSpan expiry = cluster.Now + s_ttl;
             LeaseGrant alive = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("alive", s_try, default));
             network.Latency = TimeSpan.FromMilliseconds(2);
-            await site.PassAsync(expiry - site.Now);
+            await cluster.PassAsync(expiry - cluster.Now);
 
-            while (await CountLocksAsync(site) > 1)
+            while (await CountLocksAsync(cluster) > 1)
             {
-                TimeSpan sent = site.Now;
+                TimeSpan sent = cluster.Now;
                 Assert.NotNull(await instance.Locks.RenewAsync("alive", alive.LeaseId, null, default));
-                Assert.InRange(site.Now - sent, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
-                Assert.InRange(site.Now - expiry, TimeSpan.Zero, s_second * leases / 5_000);
+                Assert.InRange(cluster.Now - sent, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
+                Assert.InRange(cluster.Now - expiry, TimeSpan.Zero, s_second * leases / 5_000);
             }
         });
 
@@ -188,8 +188,8 @@ public sealed class MassExpiryTests
         return present.Members.Count == 1 && next.Members.Count == 0;
     }
 
-    private static async Task<int> CountLocksAsync(VirtualSite site) =>
-        (await site.Observer.ExistsAsync("/lockservice/locks"))!.Value.ChildCount;
+    private static async Task<int> CountLocksAsync(VirtualCluster cluster) =>
+        (await cluster.Observer.ExistsAsync("/lockservice/locks"))!.Value.ChildCount;
 
     private static async Task<bool> IsGrantedAsync(Task<AcquireResult> acquire) => await acquire is AcquireResult.Granted;
 

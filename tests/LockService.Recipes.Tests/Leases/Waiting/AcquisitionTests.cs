@@ -57,10 +57,10 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Reply_latency_is_not_counted_as_waiting_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            LockRecipe locks = site.Start(network: network).Locks;
+            VirtualNetwork network = cluster.NewNetwork();
+            LockRecipe locks = cluster.Start(network: network).Locks;
             LeaseGrant before = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", before.LeaseId);
             network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
@@ -76,11 +76,11 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [InlineData(true)]
     [InlineData(false)]
     public Task Waiting_acquire_during_an_outage_fails_at_the_store_deadline(bool noticed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             network.Stall(TimeSpan.FromMinutes(1));
             if (noticed)
             {
@@ -89,50 +89,50 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
                 await Eventually.TrueAsync("the loss is noticed", () => !instance.Status.Connected);
             }
 
-            TimeSpan called = site.Now;
+            TimeSpan called = cluster.Now;
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.AcquireAsync("report", s_wait, default));
 
-            site.AssertTook(called, TimeSpan.FromSeconds(2.5));
+            cluster.AssertTook(called, TimeSpan.FromSeconds(2.5));
         });
 
     [Fact]
     public Task Waiter_that_times_out_while_ZooKeeper_is_slow_still_gets_a_held_result() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(
                 o => o with { StoreDeadline = TimeSpan.FromSeconds(4), SessionTimeout = TimeSpan.FromSeconds(60) },
                 network
             );
-            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(4) }, default);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
             // ZooKeeper replies in order, so once this read returns, the instance has also received the reply to the write that queued the
             // waiter.
             await instance.Locks.GetAsync("report", default);
-            TimeSpan stalled = site.Now;
+            TimeSpan stalled = cluster.Now;
             network.Stall(TimeSpan.FromSeconds(5));
 
             Assert.IsType<AcquireResult.Held>(await waiting);
 
-            site.AssertTook(stalled, TimeSpan.FromSeconds(5));
+            cluster.AssertTook(stalled, TimeSpan.FromSeconds(5));
         });
 
     [Fact]
     public Task Handover_to_a_cancelled_waiter_is_released() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
-            await site.PassAsync(s_moment);
+            await cluster.PassAsync(s_moment);
             network.StallAtNext(RequestKind.Multi, s_stall);
             Task<bool> releasing = instance.Locks.ReleaseAsync("report", held.LeaseId);
-            await site.PassAsync(s_moment);
-            Stat handedOver = await site.Observer.HolderAsync("report");
+            await cluster.PassAsync(s_moment);
+            Stat handedOver = await cluster.Observer.HolderAsync("report");
             Assert.True(handedOver.CreatedZxid > held.FencingToken);
 
             await hangUp.CancelAsync();
@@ -140,58 +140,58 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             Assert.False(releasing.IsCompleted);
             Assert.True(await releasing);
-            await site.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.QueueIsAsync("report", 0);
         });
 
     [Fact]
     public Task Waiter_cancelled_during_an_outage_is_removed_after_the_reconnect() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(s_lasting, network);
-            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(s_lasting, network);
+            await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
             network.Refuse(s_stall);
             network.Cut();
 
             await hangUp.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-            Assert.Equal(2, (await site.Observer.ContendersAsync("report")).Count);
+            Assert.Equal(2, (await cluster.Observer.ContendersAsync("report")).Count);
 
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Fact]
     public Task Waiter_cancelled_before_the_reply_to_its_queueing_write_is_removed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(s_lasting, network);
-            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(s_lasting, network);
+            await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             network.StallAtNext(RequestKind.Multi, s_stall);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
-            await site.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.QueueIsAsync("report", 2);
 
             await hangUp.CancelAsync();
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Waiter_without_a_key_that_cannot_leave_the_queue_reports_an_unknown_outcome(bool drains) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination cutOff, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination cutOff, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task<AcquireResult> waiting = cutOff.Locks.AcquireAsync("a", s_bobWait with { Wait = 2 * s_second }, default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Disconnect(network, 8 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
             if (drains)
@@ -201,14 +201,14 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
             Assert.Equal("bob", Assert.Single((await healthy.Locks.GetAsync("a", default)).Holders).Owner);
-            await site.Observer.QueueIsAsync("a", 0);
+            await cluster.Observer.QueueIsAsync("a", 0);
         });
 
     [Fact]
     public Task Keyed_wait_that_ends_just_before_the_store_deadline_is_rejected_as_held() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.StartDistant(1, latencyMs: 10)[0];
+            Coordination instance = cluster.StartDistant(1, latencyMs: 10)[0];
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_bobWait, default));
             for (int ms = 2_200; ms < 2_500; ms += 15)
             {
@@ -219,12 +219,12 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
     [Fact]
     public Task Grant_that_is_revoked_before_it_is_returned_is_not_reported_as_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination slow, Coordination other) = (await StartSlowAsync(site, network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination slow, Coordination other) = (await StartSlowAsync(cluster, network), cluster.Start());
             Task<AcquireResult> asking = slow.Locks.AcquireAsync("l", s_tenMinuteTry, default);
-            await site.Observer.QueueIsAsync("l", 1);
+            await cluster.Observer.QueueIsAsync("l", 1);
 
             network.Stall(1.2 * s_second, ProxyDirections.ToClient);
             await other.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin" });

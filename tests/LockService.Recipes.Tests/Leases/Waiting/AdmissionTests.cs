@@ -22,12 +22,12 @@ public sealed class AdmissionTests
 
     [Fact]
     public Task Full_queue_rejects_another_at_every_instance_until_one_leaves() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", Options(0), default));
             _ = Enumerable.Range(1, Capacity).Select(number => first.Locks.AcquireAsync("l", Options(number), default)).ToList();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             foreach (Coordination instance in (Coordination[])[first, second])
             {
@@ -37,19 +37,19 @@ public sealed class AdmissionTests
                 Assert.Contains("lock 'l'", rejection.Message, StringComparison.Ordinal);
             }
 
-            Assert.Equal(Capacity, (await site.Observer.QueueAsync("l")).Waiters.Length);
+            Assert.Equal(Capacity, (await cluster.Observer.QueueAsync("l")).Waiters.Length);
             await first.Locks.ReleaseAsync("l", held.LeaseId);
             _ = second.Locks.AcquireAsync("l", Options(1001), default);
-            await site.PassAsync(s_second);
-            Assert.Equal("1001", (await site.Observer.QueueAsync("l")).Waiters[^1].Lease.Owner);
+            await cluster.PassAsync(s_second);
+            Assert.Equal("1001", (await cluster.Observer.QueueAsync("l")).Waiters[^1].Lease.Owner);
         });
 
     [Fact]
     public Task Request_that_does_not_wait_gets_a_held_result_from_a_full_queue() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
-            await FillAsync(site, instance, Capacity);
+            Coordination instance = cluster.Start();
+            await FillAsync(cluster, instance, Capacity);
 
             AcquireResult result = await instance.Locks.AcquireAsync("l", Options(1000) with { Wait = TimeSpan.Zero }, default);
 
@@ -58,34 +58,34 @@ public sealed class AdmissionTests
 
     [Fact]
     public Task Retry_keeps_its_position_in_a_full_queue_even_if_the_first_attempt_is_still_waiting() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             static AcquireOptions Keyed() => Options(1000) with { Key = new KeyedRequest("test", "key", new byte[32]) };
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("l", Options(0), default));
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("l", Keyed(), connection.Token);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             _ = Enumerable.Range(1, Capacity - 1).Select(number => second.Locks.AcquireAsync("l", Options(number), default)).ToList();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             await Assert.ThrowsAsync<TooManyWaitersException>(() => second.Locks.AcquireAsync("l", Options(999), default));
 
             Task<AcquireResult> retry = second.Locks.AcquireAsync("l", Keyed(), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             await connection.CancelAsync();
-            await site.PassAsync(15 * s_second);
+            await cluster.PassAsync(15 * s_second);
             await second.Locks.ReleaseAsync("l", held.LeaseId);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
-            Assert.Equal("1000", Assert.Single((await site.Observer.QueueAsync("l")).Holders).Owner);
+            Assert.Equal("1000", Assert.Single((await cluster.Observer.QueueAsync("l")).Holders).Owner);
             Assert.IsType<AcquireResult.Granted>(await retry);
         });
 
-    private static async Task FillAsync(VirtualSite site, Coordination instance, int waiters)
+    private static async Task FillAsync(VirtualCluster cluster, Coordination instance, int waiters)
     {
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", Options(0), default));
         _ = Enumerable.Range(1, waiters).Select(number => instance.Locks.AcquireAsync("l", Options(number), default)).ToList();
-        await site.PassAsync(s_second);
+        await cluster.PassAsync(s_second);
     }
 
     private static AcquireOptions Options(int number) =>

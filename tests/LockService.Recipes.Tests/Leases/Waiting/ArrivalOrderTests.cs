@@ -11,17 +11,17 @@ public sealed class ArrivalOrderTests
     /// <summary>The holder's instance could delay its waiter, in the hope of batching that write with the release.</summary>
     [Fact]
     public Task Waiter_at_the_holders_instance_is_not_overtaken_by_a_request_at_another_instance_10ms_later() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(2, 1);
+            Coordination[] instances = cluster.StartDistant(2, 1);
             await TestInstances.GrantedAsync(AcquireAsync(instances[1], "warm-up", "other"));
             LeaseGrant grant = await TestInstances.GrantedAsync(AcquireAsync(instances[0], "l", "holder"));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             Task<AcquireResult> early = AcquireAsync(instances[0], "l", "early");
-            await site.PassAsync(TimeSpan.FromMilliseconds(10));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
             Task<AcquireResult> late = AcquireAsync(instances[1], "l", "late");
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             await instances[0].Locks.ReleaseAsync("l", grant.LeaseId);
 
             Assert.Same(early, await Task.WhenAny(early, late));

@@ -21,15 +21,15 @@ public sealed class DeletionWatcherTests
     [InlineData("/lockservice/locks", 500)]
     [InlineData("/lockservice/locks/l", 10_000)]
     public Task Waiters_are_woken_and_their_retry_gets_the_free_lock(string deleted, int withinMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
-            await TestInstances.GrantedAsync(site.Start().Locks.AcquireAsync("l", s_hold, default));
+            Coordination instance = cluster.Start();
+            await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("l", s_hold, default));
             Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 2).Select(_ => instance.Locks.AcquireAsync("l", s_wait, default))];
-            await site.PassAsync(TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
 
-            await DeleteAsync(site.Observer, deleted);
-            await site.PassAsync(TimeSpan.FromMilliseconds(withinMs));
+            await DeleteAsync(cluster.Observer, deleted);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(withinMs));
 
             Assert.All(waiting, request => Assert.IsType<StoreUnavailableException>(request.Exception?.InnerException));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_wait, default));
@@ -37,17 +37,17 @@ public sealed class DeletionWatcherTests
 
     [Fact]
     public Task Waiters_are_still_granted_after_the_ephemeral_znode_of_their_instance_was_deleted() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
-            Coordination other = site.Start();
+            Coordination instance = cluster.Start();
+            Coordination other = cluster.Start();
             LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hold, default));
-            await site.PassAsync(TimeSpan.FromSeconds(2));
-            await DeleteAsync(site.Observer, "/lockservice/sessions");
-            await site.PassAsync(TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
+            await DeleteAsync(cluster.Observer, "/lockservice/sessions");
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
 
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_wait, default);
-            await site.Observer.QueueIsAsync("l", 2);
+            await cluster.Observer.QueueIsAsync("l", 2);
             await other.Locks.ReleaseAsync("l", held.LeaseId);
 
             await TestInstances.GrantedAsync(waiting);

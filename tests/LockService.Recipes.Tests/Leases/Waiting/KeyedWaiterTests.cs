@@ -27,37 +27,37 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Grant_that_races_with_a_disconnect_blocks_the_lock_for_only_one_ttl() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination near, Coordination far) = (site.Start(), site.StartDistant(1, latencyMs: 20)[0]);
+            (Coordination near, Coordination far) = (cluster.Start(), cluster.StartDistant(1, latencyMs: 20)[0]);
             LeaseGrant held = await TestInstances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
             using var connection = new CancellationTokenSource();
             Task<AcquireResult> broken = far.Locks.AcquireAsync("a", Keyed("ann") with { Ttl = s_second }, connection.Token);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Task<AcquireResult> behind = near.Locks.AcquireAsync("a", s_wait, default);
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
 
             await near.Locks.ReleaseAsync("a", held.LeaseId);
-            TimeSpan granted = site.Now;
+            TimeSpan granted = cluster.Now;
             await connection.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
             await behind;
 
-            Assert.InRange(site.Now - granted, s_second, 2 * s_second);
+            Assert.InRange(cluster.Now - granted, s_second, 2 * s_second);
         });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public Task Retry_batched_with_the_grant_to_the_first_attempt_receives_that_lease(bool isBeforeRelease) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             _ = first.Locks.AcquireAsync("a", Keyed("ann"), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             // Hold back this instance's writes to the lock, so that the release and the retry are batched into one write.
             Task<AcquireResult> again;
@@ -65,11 +65,11 @@ public sealed class KeyedWaiterTests
             {
                 _ = isBeforeRelease ? null : second.Locks.ReleaseAsync("a", held.LeaseId);
                 again = second.Locks.AcquireAsync("a", Keyed("ann"), default);
-                await site.PassAsync(s_second / 10);
+                await cluster.PassAsync(s_second / 10);
                 _ = isBeforeRelease ? second.Locks.ReleaseAsync("a", held.LeaseId) : null;
             }
 
-            await site.PassAsync(30 * s_second);
+            await cluster.PassAsync(30 * s_second);
 
             Assert.Equal("ann", Assert.Single((await second.Locks.GetAsync("a", default)).Holders).Owner);
             Assert.True(again.IsCompleted);
@@ -78,22 +78,22 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Retry_keeps_its_position_while_the_first_attempt_is_still_waiting() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("b", Keyed("ann"), connection.Token);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Task<AcquireResult> behind = second.Locks.AcquireAsync("b", s_wait with { Owner = "bob" }, default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Task<AcquireResult> again = second.Locks.AcquireAsync("b", Keyed("ann"), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             await connection.CancelAsync();
-            await site.PassAsync(15 * s_second);
+            await cluster.PassAsync(15 * s_second);
 
             await second.Locks.ReleaseAsync("b", held.LeaseId);
-            await site.PassAsync(120 * s_second);
+            await cluster.PassAsync(120 * s_second);
 
             Assert.Equal((true, false), (again.IsCompleted, behind.IsCompleted));
             Assert.IsType<AcquireResult.Granted>(await again);
@@ -101,17 +101,17 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Concurrent_requests_with_one_key_receive_the_same_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             Task<AcquireResult> one = first.Locks.AcquireAsync("b", Keyed("ann"), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Task<AcquireResult> other = second.Locks.AcquireAsync("b", Keyed("ann"), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             await second.Locks.ReleaseAsync("b", held.LeaseId);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             Assert.True(one.IsCompleted && other.IsCompleted);
             Assert.Equal((await TestInstances.GrantedAsync(one)).LeaseId, (await TestInstances.GrantedAsync(other)).LeaseId);
@@ -119,18 +119,18 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Waiter_whose_idempotency_key_was_reused_for_another_lock_fails_when_its_turn_comes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", Keyed("ann", body: 1), default));
 
             await second.Locks.ReleaseAsync("a", held.LeaseId);
-            await site.PassAsync(30 * s_second);
+            await cluster.PassAsync(30 * s_second);
 
-            Assert.Empty(await site.Observer.ContendersAsync("a"));
+            Assert.Empty(await cluster.Observer.ContendersAsync("a"));
             Assert.True(waiting.IsCompleted);
             await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
         });
@@ -139,13 +139,13 @@ public sealed class KeyedWaiterTests
     [InlineData(0.2)]
     [InlineData(3)]
     public Task Grant_that_races_with_a_shutdown_is_returned_or_reported_as_unknown(double stalled) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination going, Coordination staying) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
             network.Stall(stalled * s_second);
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
 
@@ -157,18 +157,18 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Acquire_whose_write_outlasts_the_shutdown_reports_an_unknown_outcome() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination going, Coordination staying) = (cluster.Start(network: network), cluster.Start());
             await TestInstances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
-            await site.PassAsync(1.3 * s_second);
+            await cluster.PassAsync(1.3 * s_second);
             network.StallAtNext(RequestKind.Multi, 2 * s_second);
             Task<AcquireResult> asking = going.Locks.AcquireAsync("a", Keyed("ann"), default);
-            await site.PassAsync(0.2 * s_second);
+            await cluster.PassAsync(0.2 * s_second);
 
             going.Drain();
-            await site.PassAsync(5 * s_second);
+            await cluster.PassAsync(5 * s_second);
 
             Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => asking);
@@ -176,18 +176,18 @@ public sealed class KeyedWaiterTests
 
     [Fact]
     public Task Waiter_granted_while_its_instance_is_partitioned_reports_an_unknown_outcome() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination away, Coordination staying) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination away, Coordination staying) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
             network.Refuse(5 * s_second);
             network.Cut();
 
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
-            await site.PassAsync(15 * s_second);
+            await cluster.PassAsync(15 * s_second);
 
             Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);

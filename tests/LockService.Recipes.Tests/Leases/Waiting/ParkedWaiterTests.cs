@@ -24,39 +24,39 @@ public sealed class ParkedWaiterTests
     [InlineData(9, "ann,bob")]
     [InlineData(12, "bob,ann")]
     public Task Queue_position_is_kept_for_ten_seconds_after_the_shutdown(int away, string order) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination staying, _, _) = await ShutDownAsync(site);
+            (Coordination staying, _, _) = await ShutDownAsync(cluster);
 
-            await site.PassAsync(away * s_second);
+            await cluster.PassAsync(away * s_second);
             _ = AskAsync(staying, "ann");
-            await site.PassAsync(15 * s_second);
+            await cluster.PassAsync(15 * s_second);
 
             Assert.Equal(order, await WaitersAsync(staying, "a"));
         });
 
     [Fact]
     public Task Waiter_that_does_not_retry_blocks_no_other_waiter_and_is_removed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination staying, LeaseGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
+            (Coordination staying, LeaseGrant held, Task<AcquireResult> behind) = await ShutDownAsync(cluster);
 
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
             await TestInstances.GrantedAsync(behind);
             Assert.Equal("ann", await WaitersAsync(staying, "a"));
-            await site.PassAsync(12 * s_second);
+            await cluster.PassAsync(12 * s_second);
 
             Assert.Equal("", await WaitersAsync(staying, "a"));
         });
 
-    private static async Task<(Coordination Staying, LeaseGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualSite site)
+    private static async Task<(Coordination Staying, LeaseGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualCluster cluster)
     {
-        (Coordination going, Coordination staying) = (site.Start(), site.Start());
+        (Coordination going, Coordination staying) = (cluster.Start(), cluster.Start());
         LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_long, default));
         Task<AcquireResult> cut = AskAsync(going, "ann");
-        await site.PassAsync(s_second);
+        await cluster.PassAsync(s_second);
         Task<AcquireResult> behind = AskAsync(staying, "bob");
-        await site.PassAsync(s_second);
+        await cluster.PassAsync(s_second);
         going.Drain();
         await Assert.ThrowsAsync<DrainingException>(() => cut);
         // The load balancer has not noticed the shutdown yet, and sends the retry to the same instance.

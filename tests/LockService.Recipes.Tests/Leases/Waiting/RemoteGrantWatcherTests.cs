@@ -16,17 +16,17 @@ public sealed class RemoteGrantWatcherTests
 {
     [Fact]
     public Task Release_with_fifty_waiters_causes_no_thundering_herd_of_requests() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             // This instance runs no background tasks, whose requests would be counted too.
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination here = site.StartWithoutSweeps(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination here = cluster.StartWithoutSweeps(network: network);
             LockRecipe locks = here.Locks;
-            LockRecipe other = site.Start().Locks;
+            LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             using var leaving = new CancellationTokenSource();
             Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
-            await site.Observer.QueueIsAsync("report", 51);
+            await cluster.Observer.QueueIsAsync("report", 51);
             int before = network.Requests;
 
             await other.ReleaseAsync("report", held.LeaseId);
@@ -35,33 +35,36 @@ public sealed class RemoteGrantWatcherTests
             // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
             Assert.InRange(network.Requests - before, 1, 12);
             await leaving.CancelAsync();
-            await site.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.QueueIsAsync("report", 1);
         });
 
     [Fact]
     public Task Grant_missed_during_a_watch_gap_is_found_although_the_first_read_fails() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
-            Coordination other = site.Start();
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(
+                o => o with { SessionTimeout = TimeSpan.FromSeconds(30) },
+                network
+            );
+            Coordination other = cluster.Start();
             LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hourTry, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, default);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
             int begun = instance.Get<RemoteGrantWatcher>().WatchCount;
             network.Latency = TimeSpan.FromMilliseconds(5);
             network.Refuse(TimeSpan.FromSeconds(1));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
             Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
 
             while (instance.Get<RemoteGrantWatcher>().WatchCount == begun)
             {
-                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(1));
             }
 
             network.Stall(TimeSpan.FromSeconds(5));
-            await site.PassAsync(TimeSpan.FromSeconds(30));
+            await cluster.PassAsync(TimeSpan.FromSeconds(30));
 
             Assert.True(waiting.IsCompleted);
         });

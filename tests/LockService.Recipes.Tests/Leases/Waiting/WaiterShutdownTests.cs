@@ -19,28 +19,28 @@ public sealed class WaiterShutdownTests
 
     [Fact]
     public Task Waiter_that_arrives_late_in_a_shutdown_is_rejected_as_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_holderTry, default));
             instance.Drain();
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
 
             await Assert.ThrowsAsync<DrainingException>(() => instance.Locks.AcquireAsync("a", s_bobWait, default));
         });
 
     [Fact]
     public Task Waiter_that_was_drained_in_an_outage_is_not_granted_the_lock_afterwards() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination cutOff, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination cutOff, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = cutOff.Locks.AcquireAsync("a", Keyed(), default);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Disconnect(network, 7 * s_second);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => original);
-            await site.PassAsync(6 * s_second);
+            await cluster.PassAsync(6 * s_second);
 
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
@@ -49,14 +49,14 @@ public sealed class WaiterShutdownTests
 
     [Fact]
     public Task Shutdown_before_the_reply_to_a_committed_write_reports_an_unknown_outcome() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination going = await StartSlowAsync(site, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination going = await StartSlowAsync(cluster, network);
             AcquireOptions shared = s_tenMinuteWait with { Mode = LockMode.Shared };
             Task<AcquireResult> asking = going.Locks.AcquireAsync("l", shared, default);
             await Eventually.TrueAsync("the write commits", async () =>
-                (await site.Observer.QueueAsync("l")).Holders is [{ Mode: LockMode.Shared }]
+                (await cluster.Observer.QueueAsync("l")).Holders is [{ Mode: LockMode.Shared }]
             );
 
             network.Stall(2 * s_second, ProxyDirections.ToClient);

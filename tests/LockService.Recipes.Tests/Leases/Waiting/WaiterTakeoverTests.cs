@@ -20,26 +20,26 @@ public sealed class WaiterTakeoverTests
     [InlineData(8, 40)]
     [InlineData(16, 1)]
     public Task Retry_takes_over_the_position_of_a_waiter_at_a_silent_instance(int retriesAfter, int thenWaits) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_bobWait, default));
             using var hangUp = new CancellationTokenSource();
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), hangUp.Token)).AsTask();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             Task<AcquireResult> next = healthy.Locks.AcquireAsync("a", s_bobWait, default);
             network.Stall(20 * s_second);
-            await site.PassAsync(retriesAfter * s_second);
+            await cluster.PassAsync(retriesAfter * s_second);
 
             await hangUp.CancelAsync();
             Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
-            await site.PassAsync(thenWaits * s_second);
+            await cluster.PassAsync(thenWaits * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             Assert.True(retry.IsCompleted);
-            await site.PassAsync(40 * s_second);
+            await cluster.PassAsync(40 * s_second);
             await original;
             Assert.True(await healthy.Locks.ReleaseAsync("a", (await TestInstances.GrantedAsync(retry)).LeaseId));
             await TestInstances.GrantedAsync(next);
@@ -47,36 +47,36 @@ public sealed class WaiterTakeoverTests
 
     [Fact]
     public Task Retry_takes_over_the_grant_of_a_silent_instance_and_keeps_it_when_that_instance_returns() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             network.Stall(20 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
-            TimeSpan retried = site.Now;
+            TimeSpan retried = cluster.Now;
             LeaseGrant grant = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", Keyed(), default));
 
-            Assert.InRange(site.Now - retried, TimeSpan.Zero, s_second);
-            await site.PassAsync(40 * s_second);
+            Assert.InRange(cluster.Now - retried, TimeSpan.Zero, s_second);
+            await cluster.PassAsync(40 * s_second);
             await original;
             Assert.True(await healthy.Locks.VerifyAsync("a", grant.FencingToken, default));
         });
 
     [Fact]
     public Task Abandoned_attempt_that_arrives_late_does_not_displace_its_retry() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination thawed, Coordination healthy) = (site.Start(), site.Start());
+            (Coordination thawed, Coordination healthy) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
-            await site.PassAsync(s_second);
-            using var hangUp = new CancellationTokenSource(s_second, site.Clock);
+            await cluster.PassAsync(s_second);
+            using var hangUp = new CancellationTokenSource(s_second, cluster.Clock);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => thawed.Locks.AcquireAsync("a", Keyed(), hangUp.Token));
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
 
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
@@ -85,20 +85,20 @@ public sealed class WaiterTakeoverTests
 
     [Fact]
     public Task Retry_that_times_out_also_withdraws_its_earlier_attempt_at_a_silent_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
-            await site.PassAsync(s_second);
+            await cluster.PassAsync(s_second);
             network.Stall(20 * s_second);
 
             Assert.IsType<AcquireResult.Held>(await healthy.Locks.AcquireAsync("a", Keyed() with { Wait = s_second }, default));
             await healthy.Locks.ReleaseAsync("a", held.LeaseId);
 
             await original;
-            await site.PassAsync(20 * s_second);
+            await cluster.PassAsync(20 * s_second);
             Assert.Empty((await healthy.Locks.GetAsync("a", default)).Holders);
         });
 }

@@ -10,16 +10,15 @@ namespace LockService.Recipes.Tests.Queues.Administration;
 /// <summary>Tests how <see cref="QueueChanges"/> pauses a queue, and deletes a paused one.</summary>
 public sealed class QueueChangesTests
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
     public Task Pause_is_not_starved_by_concurrent_enqueues() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", TestMessages.Bodies(0), s_never);
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(0), CancellationToken.None);
             bool ends = false;
             Task[] producers =
             [
@@ -29,45 +28,45 @@ public sealed class QueueChangesTests
                     {
                         while (!ends)
                         {
-                            await queues.EnqueueAsync("q", TestMessages.Bodies(number), s_never);
+                            await queues.EnqueueAsync("q", TestMessages.Bodies(number), CancellationToken.None);
                         }
                     }),
             ];
-            await site.PassAsync(TimeSpan.FromMilliseconds(200));
-            TimeSpan began = site.Now;
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
+            TimeSpan began = cluster.Now;
 
             for (int i = 0; i < 4; i++)
             {
-                await queues.PauseAsync("q", pauses: i % 2 == 0, null, s_never);
+                await queues.PauseAsync("q", pauses: i % 2 == 0, null, CancellationToken.None);
             }
 
-            Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+            Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
             ends = true;
             await Task.WhenAll(producers);
         });
 
     [Fact]
     public Task Paused_queue_accepts_messages_and_delivers_none_on_any_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe one = site.Start().Queues;
-            QueueRecipe two = site.Start().Queues;
-            await two.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), s_never);
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start().Queues;
+            await two.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), CancellationToken.None);
             // This dequeue fills the second instance's cache of ready messages, so its next dequeue tries to lease one without first
             // reading that the queue is paused.
-            Assert.Single(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            Assert.Single(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
 
-            Assert.True((await one.PauseAsync("q", pauses: true, null, s_never))!.IsPaused);
+            Assert.True((await one.PauseAsync("q", pauses: true, null, CancellationToken.None))!.IsPaused);
 
-            Assert.Empty(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            Assert.Empty(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
             Assert.True(two.IsPaused("q"));
-            await two.EnqueueAsync("q", TestMessages.Bodies(4), s_never);
-            await two.SetAsync("q", new QueueSettings { MaxLength = 9 }, StateCondition.None, null, s_never);
-            Assert.True((await two.GetAsync("q", s_never)) is { IsPaused: true, Ready: 3 });
-            Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, s_never);
-            Assert.False((await one.PauseAsync("q", pauses: false, null, s_never))!.IsPaused);
+            await two.EnqueueAsync("q", TestMessages.Bodies(4), CancellationToken.None);
+            await two.SetAsync("q", new QueueSettings { MaxLength = 9 }, StateCondition.None, null, CancellationToken.None);
+            Assert.True((await two.GetAsync("q", CancellationToken.None)) is { IsPaused: true, Ready: 3 });
+            Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None);
+            Assert.False((await one.PauseAsync("q", pauses: false, null, CancellationToken.None))!.IsPaused);
             Assert.Equal([2, 3, 4], (await waiting).Select(TestMessages.Number));
-            Assert.Null(await one.PauseAsync("none", pauses: true, null, s_never));
+            Assert.Null(await one.PauseAsync("none", pauses: true, null, CancellationToken.None));
         });
 
     [Theory]
@@ -76,9 +75,9 @@ public sealed class QueueChangesTests
     [InlineData(1, false)]
     [InlineData(1, true)]
     public Task Dequeue_after_a_paused_queue_was_deleted_sees_only_the_current_queue(int operatorInstance, bool recreate) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe[] instances = [cluster.Start().Queues, cluster.Start().Queues];
             QueueRecipe consumer = instances[0];
             QueueRecipe operators = instances[operatorInstance];
             await consumer.EnqueueAsync("q", TestMessages.Bodies(1), default);

@@ -15,7 +15,6 @@ namespace LockService.Recipes.Tests.Queues.Cleanup;
 /// </summary>
 public sealed class DeliverySweepTests
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_shortLease = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -23,27 +22,27 @@ public sealed class DeliverySweepTests
 
     [Fact]
     public Task Sweep_expires_the_message_leases_of_a_dead_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination dead = site.StartWithoutSweeps())
+            await using (Coordination dead = cluster.StartWithoutSweeps())
             {
-                await dead.Queues.EnqueueAsync("q", Bodies(1), s_never);
-                await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never);
+                await dead.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
+                await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None);
             }
 
-            await using Coordination other = site.StartWithoutSweeps();
-            var queue = new QueueNodes(site.Observer, "q");
+            await using Coordination other = cluster.StartWithoutSweeps();
+            var queue = new QueueNodes(cluster.Observer, "q");
 
-            await other.Get<DeliverySweep>().SweepAsync(s_never);
-            TimeSpan found = site.Now;
+            await other.Get<DeliverySweep>().SweepAsync(CancellationToken.None);
+            TimeSpan found = cluster.Now;
 
             string delivery = Assert.Single(await queue.PathsAsync(QueueFolder.Deliveries));
             await Eventually.TrueAsync("the lease has expired", async () => await queue.CountAsync(QueueFolder.Retrying) == 1);
-            site.AssertTook(found, s_shortLease);
+            cluster.AssertTook(found, s_shortLease);
             await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
             Assert.Contains(
                 "Returned",
-                Encoding.UTF8.GetString((await site.Observer.GetDataAsync(delivery))!.Data.Span),
+                Encoding.UTF8.GetString((await cluster.Observer.GetDataAsync(delivery))!.Data.Span),
                 StringComparison.Ordinal
             );
         });
@@ -52,39 +51,44 @@ public sealed class DeliverySweepTests
     [InlineData("lease")]
     [InlineData("delay")]
     public Task Timer_of_50s_ends_on_time_although_the_instance_restarts_every_20s(string timer) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
             TimeSpan time = TimeSpan.FromSeconds(50);
-            Coordination instance = site.Start();
-            await instance.Queues.EnqueueAsync("q", [Message(1) with { Delay = timer == "delay" ? time : TimeSpan.Zero }], null, s_never);
-            TimeSpan begin = site.Now;
-            await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, time, s_never);
+            Coordination instance = cluster.Start();
+            await instance.Queues.EnqueueAsync(
+                "q",
+                [Message(1) with { Delay = timer == "delay" ? time : TimeSpan.Zero }],
+                null,
+                CancellationToken.None
+            );
+            TimeSpan begin = cluster.Now;
+            await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, time, CancellationToken.None);
             for (int restart = 0; restart < 2; restart++)
             {
-                await site.PassAsync(TimeSpan.FromSeconds(20));
+                await cluster.PassAsync(TimeSpan.FromSeconds(20));
                 await instance.DisposeAsync();
-                instance = site.Start();
+                instance = cluster.Start();
             }
 
-            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(20), s_lease, s_never));
-            Assert.InRange(site.Now - begin, time, time + TimeSpan.FromSeconds(5));
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(20), s_lease, CancellationToken.None));
+            Assert.InRange(cluster.Now - begin, time, time + TimeSpan.FromSeconds(5));
         });
 
     [Fact]
     public Task Saved_time_of_a_delivery_does_not_apply_to_the_next_delivery() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), default);
             string lease = (await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default))[0].LeaseId;
-            await site.PassAsync(40 * s_second);
+            await cluster.PassAsync(40 * s_second);
             await instance.DisposeAsync();
-            await using (Coordination other = site.StartWithoutSweeps())
+            await using (Coordination other = cluster.StartWithoutSweeps())
             {
                 await other.Queues.NackAsync("q", [lease], TimeSpan.Zero, default);
                 Assert.Single(await other.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default));
             }
 
-            Assert.Empty(await site.Start().Queues.DequeueAsync("q", 1, 48 * s_second, s_hour, default));
+            Assert.Empty(await cluster.Start().Queues.DequeueAsync("q", 1, 48 * s_second, s_hour, default));
         });
 }

@@ -14,38 +14,45 @@ namespace LockService.Recipes.Tests.Queues.Cleanup;
 /// <summary>Tests that <see cref="QueueSweep"/> leaves no expired message in ZooKeeper, and no deleted queue in memory.</summary>
 public sealed class QueueSweepTests
 {
-    private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualSite).Assembly];
-    private static readonly CancellationToken s_never = CancellationToken.None;
+    private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualCluster).Assembly];
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Fact]
     public Task Deleted_queue_is_no_longer_referenced_in_memory() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
-            string incarnation = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
-            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            string incarnation = Encoding.ASCII.GetString((await cluster.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
             Assert.Contains(incarnation, StringsIn(instance));
 
             Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, default));
-            await site.PassAsync(TimeSpan.FromMinutes(2.1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(2.1));
 
             Assert.DoesNotContain(incarnation, StringsIn(instance));
         });
 
     [Fact]
     public Task Expired_message_is_deleted_without_any_dequeue() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", [Message(1) with { TimeToLive = TimeSpan.FromMilliseconds(100) }, Message(2)], null, s_never);
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync(
+                "q",
+                [Message(1) with { TimeToLive = TimeSpan.FromMilliseconds(100) }, Message(2)],
+                null,
+                CancellationToken.None
+            );
 
             // Allow two sweeps, because the TTL may not have expired at the first.
-            await site.PassAsync(TimeSpan.FromMinutes(2));
+            await cluster.PassAsync(TimeSpan.FromMinutes(2));
 
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
-            Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never))));
+            Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
+            Assert.Equal(
+                2,
+                TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None)))
+            );
         });
 
     /// <summary>All strings that are reachable from an object.</summary>

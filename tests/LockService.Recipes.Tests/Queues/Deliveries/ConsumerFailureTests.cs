@@ -20,31 +20,31 @@ public sealed class ConsumerFailureTests
     [Theory]
     [InlineData(600, 0)]
     public Task Only_the_message_that_crashes_the_worker_becomes_a_dead_letter(int restartSeconds, int seed) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             RandomSource.Seeded = new Random(seed);
             int poison = seed % 10;
             IReadOnlyList<string> ids = await queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, 100)]), default);
             for (int crashes = 0; crashes < new QueueSettings().MaxDeliveries; )
             {
-                Assert.InRange(site.Now, TimeSpan.Zero, TimeSpan.FromDays(1));
+                Assert.InRange(cluster.Now, TimeSpan.Zero, TimeSpan.FromDays(1));
                 foreach (LeasedMessage message in await queues.DequeueAsync("q", 10, s_lease, s_lease, default))
                 {
                     if (TestMessages.Number(message) == poison)
                     {
                         crashes++;
-                        await site.PassAsync(restartSeconds * s_second);
+                        await cluster.PassAsync(restartSeconds * s_second);
                         break;
                     }
 
-                    await site.PassAsync(2 * s_second);
+                    await cluster.PassAsync(2 * s_second);
                     Assert.Empty(await queues.AckAsync("q", [message.LeaseId], default));
                     await queues.EnqueueAsync("q", TestMessages.Bodies(-1), default);
                 }
             }
 
-            await site.PassAsync(2 * s_lease);
+            await cluster.PassAsync(2 * s_lease);
             Assert.Equal(1, (await queues.GetAsync("q", default))!.DeadLettered);
             Assert.Equal(MessageState.Dead, (await queues.Messages.FindAsync("q", ids[poison], default))!.State);
         });
@@ -59,9 +59,9 @@ public sealed class ConsumerFailureTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Failed_or_expired_batch_returns_spread_over_the_second_half_of_the_maximum_backoff(bool expires) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.SetAsync(
                 "q",
                 new QueueSettings { Backoff = 40 * s_second, MaxBackoff = 40 * s_second },
@@ -72,7 +72,7 @@ public sealed class ConsumerFailureTests
             await queues.EnqueueAsync("q", TestMessages.Bodies(new int[50]), default);
             string[] leases = [.. (await queues.DequeueAsync("q", 50, TimeSpan.Zero, s_lease, default)).Select(message => message.LeaseId)];
 
-            await (expires ? site.PassAsync(s_lease) : queues.NackAsync("q", leases, null, default));
+            await (expires ? cluster.PassAsync(s_lease) : queues.NackAsync("q", leases, null, default));
 
             Assert.Equal(0, await CountReadyAfterAsync(19));
             Assert.InRange(await CountReadyAfterAsync(11), 5, 45);
@@ -80,20 +80,20 @@ public sealed class ConsumerFailureTests
 
             async Task<long> CountReadyAfterAsync(int seconds)
             {
-                await site.PassAsync(seconds * s_second);
+                await cluster.PassAsync(seconds * s_second);
                 return (await queues.GetAsync("q", default))!.Ready;
             }
         });
 
     [Fact]
     public Task Message_whose_lease_expired_is_delivered_alone_and_in_order() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3, 4, 5, 6), default);
             IReadOnlyList<LeasedMessage> first = await queues.DequeueAsync("q", 4, TimeSpan.Zero, s_lease, default);
             Assert.Empty(await queues.NackAsync("q", [first[0].LeaseId, first[1].LeaseId], null, default));
-            await site.PassAsync(2 * s_lease);
+            await cluster.PassAsync(2 * s_lease);
 
             IReadOnlyList<LeasedMessage>[] batches = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => TakeAsync(queues)));
 
@@ -102,9 +102,9 @@ public sealed class ConsumerFailureTests
 
     [Fact]
     public Task Released_message_never_dies_and_keeps_its_group_while_its_old_lease_ids_are_useless() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe[] instances = [cluster.Start().Queues, cluster.Start().Queues];
             string id = await EnqueueGroupAsync(instances[0], new QueueSettings { MaxDeliveries = 1 });
             List<string> ended = [];
             for (int i = 0; i < 20; i++)
@@ -128,9 +128,9 @@ public sealed class ConsumerFailureTests
     [InlineData(DeadLetterEffect.Continue, 1)]
     [InlineData(DeadLetterEffect.Stop, 0)]
     public Task Rejected_message_is_an_ordinary_dead_letter_even_without_a_delivery_limit(DeadLetterEffect effect, int successors) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             string id = await EnqueueGroupAsync(queues, new QueueSettings { MaxDeliveries = 0, OnDeadLetter = effect });
             string lease = Assert.Single(await TakeAsync(queues)).LeaseId;
 

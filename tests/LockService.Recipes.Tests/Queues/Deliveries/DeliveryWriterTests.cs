@@ -22,7 +22,6 @@ public sealed class DeliveryWriterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Theory]
@@ -33,13 +32,13 @@ public sealed class DeliveryWriterTests
     [InlineData("nack")]
     [InlineData("change")]
     public Task Write_that_commits_after_its_timeout_starts_its_timer(string request) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(options => options with { SweepInterval = s_hour }, network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(options => options with { SweepInterval = s_hour }, network);
             QueueRecipe queues = instance.Queues;
             NewMessage[] delayed = [new(TestMessages.Bodies(1)[0]) { Delay = s_second }];
-            await site.PassAsync(2 * s_second);
+            await cluster.PassAsync(2 * s_second);
             string id = (await queues.EnqueueAsync("q", TestMessages.Bodies(0), default))[0];
             string[] leases = request is "dequeue" or "change"
                 ? []
@@ -73,15 +72,15 @@ public sealed class DeliveryWriterTests
     /// </summary>
     [Fact]
     public Task Late_commit_callback_for_the_previous_lease_does_not_stop_the_expiry_of_the_current_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = site.StartWithoutSweeps();
-            await instance.Queues.EnqueueAsync("q", [Message(1)], null, s_never);
-            LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            await using Coordination instance = cluster.StartWithoutSweeps();
+            await instance.Queues.EnqueueAsync("q", [Message(1)], null, CancellationToken.None);
+            LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
             DeliveryId delivery = DeliveryId.Parse(first.LeaseId)!.Value;
             var tree = new QueueTree(instance.Get<CoordinationOptions>().Root, "q", delivery.Incarnation);
-            Assert.Empty(await instance.Queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
-            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), s_never));
+            Assert.Empty(await instance.Queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, CancellationToken.None));
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), CancellationToken.None));
 
             var leased = new VersionedDelivery(delivery.Message, 0, new DeliveryRecord { DeliveryCount = 1 });
             var nacked = new DeliveryTransition(leased, new DeliveryRecord { State = DeliveryState.Returned, DeliveryCount = 1 });
@@ -89,7 +88,9 @@ public sealed class DeliveryWriterTests
 
             Assert.Equal(
                 3,
-                Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(10), s_lease, s_never)).DeliveryCount
+                Assert
+                    .Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(10), s_lease, CancellationToken.None))
+                    .DeliveryCount
             );
         });
 }

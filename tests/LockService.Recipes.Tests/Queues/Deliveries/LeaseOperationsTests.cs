@@ -11,50 +11,53 @@ namespace LockService.Recipes.Tests.Queues.Deliveries;
 /// <remarks>The ordinary cases are in <see cref="QueueRecipeTests"/>.</remarks>
 public sealed class LeaseOperationsTests
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
     [Fact]
     public Task Late_acknowledgement_does_not_affect_the_next_delivery() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never);
-            LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), s_never));
-            LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never));
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), CancellationToken.None);
+            LeasedMessage late = Assert.Single(
+                await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), CancellationToken.None)
+            );
+            LeasedMessage next = Assert.Single(
+                await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, CancellationToken.None)
+            );
 
-            Assert.Equal([late.LeaseId], await queues.AckAsync("q", [late.LeaseId], s_never));
+            Assert.Equal([late.LeaseId], await queues.AckAsync("q", [late.LeaseId], CancellationToken.None));
 
-            Assert.Empty(await queues.AckAsync("q", [next.LeaseId], s_never));
+            Assert.Empty(await queues.AckAsync("q", [next.LeaseId], CancellationToken.None));
         });
 
     [Fact]
     public Task Ack_of_a_lease_from_a_deleted_queue_does_not_report_a_valid_lease_in_the_same_batch_as_lost() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination stale = site.StartWithoutSweeps();
-            QueueRecipe other = site.Start().Queues;
+            await using Coordination stale = cluster.StartWithoutSweeps();
+            QueueRecipe other = cluster.Start().Queues;
             await stale.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             LeasedMessage old = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
             await other.RemoveAsync("q", StateCondition.None, null, default);
             await other.EnqueueAsync("q", TestMessages.Bodies(2), default);
             LeasedMessage valid = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             Assert.Equal([old.LeaseId], await stale.Queues.AckAsync("q", [old.LeaseId, valid.LeaseId], default));
         });
 
     [Fact]
     public Task Retried_extension_restarts_the_lease_and_reports_a_lease_that_has_ended() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (QueueRecipe a, QueueRecipe b) = (site.Start().Queues, site.Start().Queues);
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
             await a.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string[] leases = [Assert.Single(await a.DequeueAsync("q", 1, TimeSpan.Zero, s_second, default)).LeaseId];
             Assert.Empty(await ExtendAsync(a));
-            await site.PassAsync(2.5 * s_second);
+            await cluster.PassAsync(2.5 * s_second);
 
             Assert.Empty(await ExtendAsync(b));
 
@@ -67,9 +70,9 @@ public sealed class LeaseOperationsTests
 
     [Fact]
     public Task Neither_an_extension_nor_its_replay_shortens_a_lease() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string[] leases = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_second, default)).LeaseId];
             await queues.ExtendAsync("q", leases, s_second, default);

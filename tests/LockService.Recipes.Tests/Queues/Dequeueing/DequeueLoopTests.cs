@@ -16,30 +16,29 @@ namespace LockService.Recipes.Tests.Queues.Dequeueing;
 public sealed class DequeueLoopTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
-    private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Fact]
     public Task Dequeue_whose_write_keeps_conflicting_fails_at_its_deadline() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.StartDistant(1, latencyMs: 5)[0].Queues;
+            QueueRecipe queues = cluster.StartDistant(1, latencyMs: 5)[0].Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
-            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
-            await site.Observer.SetDataAsync(tree.PauseVersion, default, -1);
+            QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
+            await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1);
 
             Task dequeue = queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
 
-            await Assert.ThrowsAsync<StoreUnavailableException>(() => dequeue.WaitAsync(TimeSpan.FromSeconds(3), site.Clock));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => dequeue.WaitAsync(TimeSpan.FromSeconds(3), cluster.Clock));
         });
 
     [Fact]
     public Task Waiting_dequeue_whose_write_keeps_conflicting_backs_off() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
-            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
-            long before = (await site.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
+            QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
+            long before = (await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(0.5), s_lease, default)
@@ -47,7 +46,7 @@ public sealed class DequeueLoopTests
 
             // The dequeue backs off for at least 10 ms after each conflict, which allows about 300 attempts in the 3 s until it fails. An
             // attempt takes a zxid for its read and for its write, and sometimes one to request a turn.
-            long after = (await site.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
+            long after = (await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
             Assert.InRange(after - before, 10, 3 * 300);
         });
 
@@ -55,13 +54,13 @@ public sealed class DequeueLoopTests
     [InlineData("tail")]
     [InlineData("returns")]
     public Task Missing_tail_or_returns_znode_fails_the_dequeue_but_not_the_listing_of_other_queues(string znode) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             await queues.EnqueueAsync("intact", TestMessages.Bodies(2), default);
-            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
-            await site.Observer.DeleteAsync($"{tree.Backlog}/{znode}");
+            QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
+            await cluster.Observer.DeleteAsync($"{tree.Backlog}/{znode}");
 
             var error = await Assert.ThrowsAsync<WrongKindException>(() => queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
 
@@ -72,9 +71,9 @@ public sealed class DequeueLoopTests
     /// <summary>Each priority takes a round trip of 60 ms to load, and a turn lasts at most 250 ms.</summary>
     [Fact]
     public Task Competing_instances_drain_a_queue_that_takes_longer_than_a_turn_to_load() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = site.StartDistant(3, latencyMs: 30);
+            Coordination[] instances = cluster.StartDistant(3, latencyMs: 30);
             NewMessage[] messages = [.. Enumerable.Range(0, 30).Select(i => new NewMessage("1"u8.ToArray()) { Priority = i < 10 ? i : 0 })];
             await instances[0].Queues.EnqueueAsync("q", messages, null, default);
 
@@ -91,16 +90,16 @@ public sealed class DequeueLoopTests
 
     [Fact]
     public Task Dequeue_times_out_promptly_while_earlier_long_polls_keep_receiving_messages() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe consumer = site.StartDistant(1, latencyMs: 10)[0].Queues;
-            QueueRecipe producer = site.Start().Queues;
+            QueueRecipe consumer = cluster.StartDistant(1, latencyMs: 10)[0].Queues;
+            QueueRecipe producer = cluster.Start().Queues;
             Task polls = Task.WhenAll(Enumerable.Range(0, 150).Select(_ => consumer.DequeueAsync("q", 1, s_lease, s_lease, default)));
             Task producing = ProduceAsync();
-            await site.PassAsync(TimeSpan.FromSeconds(0.5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.5));
 
             Assert.Empty(
-                await consumer.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default).WaitAsync(TimeSpan.FromSeconds(0.5), site.Clock)
+                await consumer.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default).WaitAsync(TimeSpan.FromSeconds(0.5), cluster.Clock)
             );
             await producing;
 
@@ -109,39 +108,51 @@ public sealed class DequeueLoopTests
                 while (!polls.IsCompleted)
                 {
                     await producer.EnqueueAsync("q", TestMessages.Bodies(1), default);
-                    await site.PassAsync(TimeSpan.FromMilliseconds(15));
+                    await cluster.PassAsync(TimeSpan.FromMilliseconds(15));
                 }
             }
         });
 
     [Fact]
     public Task Waiting_dequeue_fails_after_the_store_deadline_during_an_outage() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_lease, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-            TimeSpan away = site.Now;
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            TimeSpan away = cluster.Now;
 
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
-            site.AssertTook(away, TimeSpan.FromSeconds(2.5));
+            cluster.AssertTook(away, TimeSpan.FromSeconds(2.5));
         });
 
     [Fact]
     public Task Shutdown_completes_a_dequeue_in_flight_and_fails_a_waiting_one() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            await instance.Queues.EnqueueAsync("q", [Message(1)], null, s_never);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await instance.Queues.EnqueueAsync("q", [Message(1)], null, CancellationToken.None);
             network.StallAtNext(RequestKind.Multi, TimeSpan.FromMilliseconds(100));
-            Task<IReadOnlyList<LeasedMessage>> served = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never);
-            Task<IReadOnlyList<LeasedMessage>> waits = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never);
-            await site.PassAsync(TimeSpan.FromMilliseconds(50));
+            Task<IReadOnlyList<LeasedMessage>> served = instance.Queues.DequeueAsync(
+                "q",
+                1,
+                TimeSpan.FromSeconds(30),
+                s_lease,
+                CancellationToken.None
+            );
+            Task<IReadOnlyList<LeasedMessage>> waits = instance.Queues.DequeueAsync(
+                "q",
+                1,
+                TimeSpan.FromSeconds(30),
+                s_lease,
+                CancellationToken.None
+            );
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(50));
             Assert.False(served.IsCompleted);
 
             instance.Drain();
@@ -154,37 +165,37 @@ public sealed class DequeueLoopTests
     [InlineData(false)]
     [InlineData(true)]
     public Task Draining_ends_a_long_poll_within_a_second_while_ZooKeeper_is_silent(bool isLeasing) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination instance = site.StartWithoutSweeps(network: network);
-            await instance.Queues.EnqueueAsync("q", [Message(1), Message(2)], null, s_never);
-            await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await instance.Queues.EnqueueAsync("q", [Message(1), Message(2)], null, CancellationToken.None);
+            await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None);
             network.Stall(TimeSpan.FromSeconds(4));
-            Task poll = instance.Queues.DequeueAsync(isLeasing ? "q" : "other", 1, s_lease, s_lease, s_never);
-            await site.PassAsync(TimeSpan.FromMilliseconds(50));
+            Task poll = instance.Queues.DequeueAsync(isLeasing ? "q" : "other", 1, s_lease, s_lease, CancellationToken.None);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(50));
 
             instance.Drain();
 
             await Assert.ThrowsAsync(isLeasing ? typeof(OutcomeUnknownException) : typeof(DrainingException), () =>
-                poll.WaitAsync(s_late, site.Clock)
+                poll.WaitAsync(s_late, cluster.Clock)
             );
         });
 
     [Fact]
     public Task Long_polls_wait_again_after_an_unready_instance_has_recovered() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            QueueRecipe queues = site.Start(network: network).Queues;
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            VirtualNetwork network = cluster.NewNetwork();
+            QueueRecipe queues = cluster.Start(network: network).Queues;
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             network.Refuse(TimeSpan.FromSeconds(8));
             network.Cut();
-            await site.PassAsync(TimeSpan.FromSeconds(5));
-            await Assert.ThrowsAsync<DrainingException>(() => queues.DequeueAsync("q", 1, s_lease, s_lease, s_never));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
+            await Assert.ThrowsAsync<DrainingException>(() => queues.DequeueAsync("q", 1, s_lease, s_lease, CancellationToken.None));
 
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
-            Assert.Empty(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(3), s_lease, s_never));
+            Assert.Empty(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(3), s_lease, CancellationToken.None));
         });
 }

@@ -21,9 +21,9 @@ public sealed class DequeueOrderTests
     [InlineData(null, false, 0)]
     [InlineData(null, true, 0)]
     public Task Higher_priority_from_another_instance_overtakes_a_cached_message(string? group, bool isEnqueuedLast, int pauseMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (QueueRecipe a, QueueRecipe b) = (site.Start().Queues, site.Start().Queues);
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
             await EnqueueAsync(a, Message(0));
             await DequeueAsync(b);
             Func<Task>[] enqueues = [() => EnqueueAsync(a, Message(1, group, priority: 5)), () => EnqueueAsync(b, Message(2, group))];
@@ -32,16 +32,16 @@ public sealed class DequeueOrderTests
                 await enqueue();
             }
 
-            await site.PassAsync(TimeSpan.FromMilliseconds(pauseMs));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(pauseMs));
 
             Assert.Equal(1, TestMessages.Number(await DequeueAsync(b)));
         });
 
     [Fact]
     public Task Higher_priority_overtakes_a_cached_message_of_its_group_on_one_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await EnqueueAsync(queues, Message(0), Message(2, "group"));
             await DequeueAsync(queues);
 
@@ -56,9 +56,9 @@ public sealed class DequeueOrderTests
     [InlineData("priority", 0, 3)]
     [InlineData("priority", 1, 3)]
     public Task Message_that_became_ready_overtakes_a_cached_message(string how, int changedAt, int expected) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe[] instances = [cluster.Start().Queues, cluster.Start().Queues];
             QueueRecipe changing = instances[changedAt];
             IReadOnlyList<string> ids = await EnqueueAsync(instances[0], Message(0, "group"), Message(1, "group"), Message(2), Message(3));
             LeasedMessage first = await DequeueAsync(instances[1]);
@@ -77,25 +77,25 @@ public sealed class DequeueOrderTests
 
     [Fact]
     public Task Dequeue_from_the_cache_takes_one_round_trip_while_another_instance_enqueues_without_priorities() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe consumer = site.StartDistant(1, latencyMs: 10)[0].Queues;
+            QueueRecipe consumer = cluster.StartDistant(1, latencyMs: 10)[0].Queues;
             await EnqueueAsync(consumer, Message(0), Message(1));
             await DequeueAsync(consumer);
-            await EnqueueAsync(site.Start().Queues, Message(2));
-            TimeSpan start = site.Now;
+            await EnqueueAsync(cluster.Start().Queues, Message(2));
+            TimeSpan start = cluster.Now;
 
             await DequeueAsync(consumer);
 
-            Assert.InRange(site.Now - start, TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(39));
+            Assert.InRange(cluster.Now - start, TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(39));
         });
 
     [Fact]
     public Task Long_backlog_of_a_blocked_group_does_not_hold_up_other_messages_and_is_read_only_once() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe a = site.Start().Queues;
-            QueueRecipe b = site.StartDistant(1, latencyMs: 10)[0].Queues;
+            QueueRecipe a = cluster.Start().Queues;
+            QueueRecipe b = cluster.StartDistant(1, latencyMs: 10)[0].Queues;
             for (int from = 0; from < 11_500; from += 100)
             {
                 await EnqueueAsync(a, [.. Enumerable.Range(from, 100).Select(number => Message(number, "busy"))]);
@@ -109,16 +109,16 @@ public sealed class DequeueOrderTests
 
             // A nack at another instance empties the cache.
             await a.NackAsync("q", [others[1].LeaseId], TimeSpan.Zero, default);
-            TimeSpan start = site.Now;
+            TimeSpan start = cluster.Now;
             Assert.Equal(-2, TestMessages.Number(await DequeueAsync(b)));
-            Assert.InRange((site.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);
+            Assert.InRange((cluster.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);
         });
 
     [Fact]
     public Task Group_with_more_messages_than_the_cache_holds_is_delivered_completely_and_in_order() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             for (int from = 0; from < 300; from += 100)
             {
                 await EnqueueAsync(
@@ -137,9 +137,9 @@ public sealed class DequeueOrderTests
 
     [Fact]
     public Task Messages_that_do_not_fit_into_a_response_are_the_next_at_another_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (QueueRecipe a, QueueRecipe b) = (site.StartDistant(1, latencyMs: 30)[0].Queues, site.Start().Queues);
+            (QueueRecipe a, QueueRecipe b) = (cluster.StartDistant(1, latencyMs: 30)[0].Queues, cluster.Start().Queues);
             List<string> ids = [];
             for (int i = 0; i < 22; i++)
             {

@@ -12,55 +12,54 @@ namespace LockService.Recipes.Tests.Queues.Dequeueing;
 /// </summary>
 public sealed class MessageGroupsTests
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
     public Task Only_one_message_per_group_is_leased_at_a_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe one = site.Start().Queues;
-            QueueRecipe two = site.Start().Queues;
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start().Queues;
             await one.EnqueueAsync(
                 "q",
                 [Message(1, "a"), Message(2, "a"), Message(3, "b"), Message(4, null), Message(5, "b")],
                 null,
-                s_never
+                CancellationToken.None
             );
 
-            IReadOnlyList<LeasedMessage> first = await one.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never);
+            IReadOnlyList<LeasedMessage> first = await one.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None);
 
             Assert.Equal([1, 3, 4], first.Select(TestMessages.Number));
-            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
+            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None));
             // A consumer that waits at another instance receives the group's next message.
-            Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, s_never);
-            Assert.Empty(await one.AckAsync("q", [first[0].LeaseId], s_never));
+            Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None);
+            Assert.Empty(await one.AckAsync("q", [first[0].LeaseId], CancellationToken.None));
             Assert.Equal(2, TestMessages.Number(Assert.Single(await waiting)));
-            Assert.Empty(await one.AckAsync("q", [first[1].LeaseId], s_never));
-            Assert.Equal(5, TestMessages.Number(Assert.Single(await one.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+            Assert.Empty(await one.AckAsync("q", [first[1].LeaseId], CancellationToken.None));
+            Assert.Equal(5, TestMessages.Number(Assert.Single(await one.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None))));
         });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Returned_message_is_redelivered_before_the_rest_of_its_group(bool expires) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe one = site.Start().Queues;
-            QueueRecipe two = site.Start().Queues;
-            await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start().Queues;
+            await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, CancellationToken.None);
             LeasedMessage first = Assert.Single(
-                await one.DequeueAsync("q", 9, TimeSpan.Zero, expires ? TimeSpan.FromSeconds(2) : s_lease, s_never)
+                await one.DequeueAsync("q", 9, TimeSpan.Zero, expires ? TimeSpan.FromSeconds(2) : s_lease, CancellationToken.None)
             );
             if (!expires)
             {
-                Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), s_never));
+                Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), CancellationToken.None));
             }
 
-            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.FromSeconds(1), s_lease, s_never));
+            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.FromSeconds(1), s_lease, CancellationToken.None));
 
-            LeasedMessage again = Assert.Single(await two.DequeueAsync("q", 9, s_wait, s_lease, s_never));
+            LeasedMessage again = Assert.Single(await two.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None));
             Assert.Equal((1, 2), (TestMessages.Number(again), again.DeliveryCount));
         });
 
@@ -68,15 +67,21 @@ public sealed class MessageGroupsTests
     [InlineData(DeadLetterEffect.Continue)]
     [InlineData(DeadLetterEffect.Stop)]
     public Task Dead_letter_blocks_its_group_until_redriven_only_if_OnDeadLetter_is_Stop(DeadLetterEffect effect) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect }, StateCondition.None, null, s_never);
-            await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
-            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.SetAsync(
+                "q",
+                new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect },
+                StateCondition.None,
+                null,
+                CancellationToken.None
+            );
+            await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, CancellationToken.None);
+            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, CancellationToken.None));
 
-            IReadOnlyList<LeasedMessage> next = await queues.DequeueAsync("q", 9, TimeSpan.FromSeconds(2), s_lease, s_never);
+            IReadOnlyList<LeasedMessage> next = await queues.DequeueAsync("q", 9, TimeSpan.FromSeconds(2), s_lease, CancellationToken.None);
 
             if (effect == DeadLetterEffect.Continue)
             {
@@ -85,11 +90,11 @@ public sealed class MessageGroupsTests
             }
 
             Assert.Empty(next);
-            Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, null, s_never));
-            LeasedMessage back = Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never));
+            Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, null, CancellationToken.None));
+            LeasedMessage back = Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None));
             Assert.Equal(1, TestMessages.Number(back));
-            Assert.Empty(await queues.AckAsync("q", [back.LeaseId], s_never));
-            Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+            Assert.Empty(await queues.AckAsync("q", [back.LeaseId], CancellationToken.None));
+            Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None))));
         });
 
     [Theory]
@@ -97,53 +102,66 @@ public sealed class MessageGroupsTests
     [InlineData("purge")]
     [InlineData("expire")]
     public Task Removed_message_does_not_block_its_group(string how) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            string first = (await queues.EnqueueAsync("q", [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }], null, s_never))[
-                0
-            ].MessageId;
-            LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, s_never));
+            QueueRecipe queues = cluster.Start().Queues;
+            string first = (
+                await queues.EnqueueAsync(
+                    "q",
+                    [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }],
+                    null,
+                    CancellationToken.None
+                )
+            )[0].MessageId;
+            LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None));
+            Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, CancellationToken.None));
             switch (how)
             {
                 case "remove":
-                    Assert.Equal(MessageChange.Done, await queues.Messages.RemoveAsync("q", first, isForced: false, null, s_never));
+                    Assert.Equal(
+                        MessageChange.Done,
+                        await queues.Messages.RemoveAsync("q", first, isForced: false, null, CancellationToken.None)
+                    );
                     break;
                 case "purge":
-                    Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, s_never));
+                    Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, CancellationToken.None));
                     break;
                 default:
                     // The TTL may end up to a second late.
-                    await site.PassAsync(TimeSpan.FromSeconds(62));
+                    await cluster.PassAsync(TimeSpan.FromSeconds(62));
                     break;
             }
 
-            await queues.EnqueueAsync("q", [Message(2, "a")], null, s_never);
+            await queues.EnqueueAsync("q", [Message(2, "a")], null, CancellationToken.None);
 
-            Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+            Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None))));
         });
 
     /// <summary>The group has more messages than one segment holds, and the reader starts with an empty cache.</summary>
     [Fact]
     public Task Long_group_keeps_its_order_and_does_not_block_other_groups() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe writer = site.Start().Queues;
-            QueueRecipe reader = site.Start().Queues;
+            QueueRecipe writer = cluster.Start().Queues;
+            QueueRecipe reader = cluster.Start().Queues;
             for (int i = 0; i < 1_500; i += 100)
             {
-                await writer.EnqueueAsync("q", [.. Enumerable.Range(i, 100).Select(number => Message(number, "a"))], null, s_never);
+                await writer.EnqueueAsync(
+                    "q",
+                    [.. Enumerable.Range(i, 100).Select(number => Message(number, "a"))],
+                    null,
+                    CancellationToken.None
+                );
             }
 
-            await writer.EnqueueAsync("q", [Message(-1, "b")], null, s_never);
+            await writer.EnqueueAsync("q", [Message(-1, "b")], null, CancellationToken.None);
 
-            IReadOnlyList<LeasedMessage> messages = await reader.DequeueAsync("q", 9, s_wait, s_lease, s_never);
+            IReadOnlyList<LeasedMessage> messages = await reader.DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None);
             Assert.Equal([0, -1], messages.Select(TestMessages.Number));
             for (int i = 1; i < 10; i++)
             {
-                Assert.Empty(await (i % 2 == 0 ? reader : writer).AckAsync("q", [messages[0].LeaseId], s_never));
-                messages = await (i % 3 == 0 ? reader : writer).DequeueAsync("q", 9, s_wait, s_lease, s_never);
+                Assert.Empty(await (i % 2 == 0 ? reader : writer).AckAsync("q", [messages[0].LeaseId], CancellationToken.None));
+                messages = await (i % 3 == 0 ? reader : writer).DequeueAsync("q", 9, s_wait, s_lease, CancellationToken.None);
                 Assert.Equal([i], messages.Select(TestMessages.Number));
             }
         });
@@ -155,24 +173,29 @@ public sealed class MessageGroupsTests
     /// </summary>
     [Fact]
     public Task Returned_message_is_found_behind_more_than_10000_messages_of_its_group() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.EnqueueAsync("q", [Message(-1, "a")], null, s_never);
-            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", [Message(-1, "a")], null, CancellationToken.None);
+            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
             for (int i = 0; i < 11_300; i += 100)
             {
                 await queues.EnqueueAsync(
                     "q",
                     [.. Enumerable.Range(i, 100).Select(number => Message(number, "a") with { Priority = 9 })],
                     null,
-                    s_never
+                    CancellationToken.None
                 );
             }
 
-            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, s_never));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, CancellationToken.None));
 
-            Assert.Equal(-1, TestMessages.Number(Assert.Single(await site.Start().Queues.DequeueAsync("q", 1, s_wait, s_lease, s_never))));
+            Assert.Equal(
+                -1,
+                TestMessages.Number(
+                    Assert.Single(await cluster.Start().Queues.DequeueAsync("q", 1, s_wait, s_lease, CancellationToken.None))
+                )
+            );
         });
 
     private static NewMessage Message(int number, string? group) => new(TestMessages.Bodies(number)[0]) { GroupId = group };

@@ -13,7 +13,6 @@ namespace LockService.Recipes.Tests.Queues.Dequeueing;
 /// </summary>
 public sealed class MessageLeaserTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -36,10 +35,10 @@ public sealed class MessageLeaserTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     [Fact]
     public Task Message_returns_to_the_queue_when_a_timed_out_dequeue_turns_out_to_have_committed() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
             await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
             network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(4));
@@ -58,13 +57,13 @@ public sealed class MessageLeaserTests(ZooKeeperFixture zookeeper) : IClassFixtu
     /// </summary>
     private static async Task PrepareAsync(TestInstance instance)
     {
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
         await DequeueAsync(instance);
     }
 
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(TestInstance instance) =>
         Eventually.CompletesAsync(
             "a message is delivered",
-            instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never)
+            instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, CancellationToken.None)
         );
 }

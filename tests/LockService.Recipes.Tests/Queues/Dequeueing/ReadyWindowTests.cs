@@ -126,15 +126,15 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
 
     [Fact]
     public Task Ready_message_that_the_cache_lacks_is_delivered_within_a_minute() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string lease = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default)).LeaseId;
             await queues.AckAsync("q", [lease], default);
-            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
+            QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
 
-            await site.Observer.CreateAsync(
+            await cluster.Observer.CreateAsync(
                 tree.Message(DeliveryId.Parse(lease)!.Value.Message),
                 TestMessages.Bodies(1)[0],
                 CreateMode.Persistent

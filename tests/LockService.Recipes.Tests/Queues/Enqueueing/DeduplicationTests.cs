@@ -21,7 +21,6 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
     private static readonly QueueSettings s_untilAcked = new() { Deduplicate = DeduplicationScope.UntilAcked };
-    private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Theory]
     [InlineData("ack enqueue", new[] { 1 })]
@@ -29,9 +28,9 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData("enqueue ack enqueue", new[] { 2 })]
     [InlineData("enqueue ack", new int[0])]
     public Task Acknowledgement_frees_the_key_for_later_operations_of_its_transaction(string steps, int[] stored) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await instance.Queues.SetAsync("q", s_untilAcked with { MaxLength = 1 }, StateCondition.None, null, default);
             await instance.Queues.EnqueueAsync("q", [Keyed(-1)], null, default);
             LeasedMessage leased = Assert.Single(await DequeueAsync(instance));
@@ -47,7 +46,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
                     ),
             ];
 
-            Assert.IsType<TransactionAnswer.Done>(await site.Start().Transactions.RunAsync([], operations, [], null, default));
+            Assert.IsType<TransactionAnswer.Done>(await cluster.Start().Transactions.RunAsync([], operations, [], null, default));
 
             Assert.Equal(stored, (await DequeueAsync(instance)).Select(TestMessages.Number));
         });
@@ -56,18 +55,18 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData(false)]
     [InlineData(true)]
     public Task Message_is_not_dropped_as_the_duplicate_of_a_message_that_is_acknowledged_before_the_commit(bool inTransaction) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = site.Start();
-            Coordination slow = site.StartDistant(1, latencyMs: 20)[0];
-            await RaceAsync(site, async (queue, pause) =>
+            Coordination fast = cluster.Start();
+            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            await RaceAsync(cluster, async (queue, pause) =>
             {
                 await slow.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
                 await slow.Queues.EnqueueAsync(queue, [Keyed(1)], null, default);
                 LeasedMessage original = Assert.Single(await DequeueAsync(fast, queue));
 
                 Task enqueue = EnqueueAsync(slow, queue, [Keyed(2), Keyed(3, key: null)], inTransaction);
-                await site.PassAsync(pause);
+                await cluster.PassAsync(pause);
                 await fast.Queues.AckAsync(queue, [original.LeaseId], default);
                 bool wasAckedFirst = (await fast.Queues.GetAsync(queue, default))!.Ready == 0;
                 await enqueue;
@@ -80,18 +79,18 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData(false)]
     [InlineData(true)]
     public Task Expired_key_that_is_deleted_and_used_again_during_an_enqueue_admits_one_message(bool inTransaction) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = site.Start();
-            Coordination slow = site.StartDistant(1, latencyMs: 20)[0];
-            await RaceAsync(site, async (queue, pause) =>
+            Coordination fast = cluster.Start();
+            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            await RaceAsync(cluster, async (queue, pause) =>
             {
                 await slow.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
                 await slow.Queues.EnqueueAsync(queue, [Keyed(1)], null, default);
                 await fast.Queues.AckAsync(queue, [Assert.Single(await DequeueAsync(fast, queue)).LeaseId], default);
 
                 Task enqueue = EnqueueAsync(slow, queue, [Keyed(2)], inTransaction);
-                await site.PassAsync(pause);
+                await cluster.PassAsync(pause);
                 await fast.Get<QueueSweep>().SweepAsync(default);
                 await fast.Queues.EnqueueAsync(queue, [Keyed(3)], null, default);
                 await enqueue;
@@ -103,18 +102,18 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     [Fact]
     public Task Delayed_sweep_does_not_delete_a_key_that_was_deleted_and_used_again_meanwhile() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = site.Start();
-            Coordination slow = site.StartDistant(1, latencyMs: 20)[0];
-            await RaceAsync(site, async (queue, pause) =>
+            Coordination fast = cluster.Start();
+            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            await RaceAsync(cluster, async (queue, pause) =>
             {
                 await fast.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
                 await fast.Queues.EnqueueAsync(queue, [Keyed(1)], null, default);
                 await fast.Queues.AckAsync(queue, [Assert.Single(await DequeueAsync(fast, queue)).LeaseId], default);
 
                 Task sweep = slow.Get<QueueSweep>().SweepAsync(default);
-                await site.PassAsync(pause);
+                await cluster.PassAsync(pause);
                 await fast.Get<QueueSweep>().SweepAsync(default);
                 await fast.Queues.EnqueueAsync(queue, [Keyed(2)], null, default);
                 await sweep;
@@ -122,7 +121,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
                 Assert.Equal([2], (await DequeueAsync(fast, queue)).Select(TestMessages.Number));
                 await fast.Queues.RemoveAsync(queue, StateCondition.None, null, default);
-                await site.PassAsync(TimeSpan.FromMilliseconds(200));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
             });
         });
 
@@ -130,9 +129,9 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData(false)]
     [InlineData(true)]
     public Task Duplicate_is_accepted_by_a_full_queue(bool inTransaction) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 1 }, StateCondition.None, null, default);
 
             IReadOnlyList<string> ids = await EnqueueAsync(instance, "q", [Keyed(1), Keyed(2)], inTransaction);
@@ -147,18 +146,18 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData(DeduplicationScope.Window, false, 100)]
     [InlineData(DeduplicationScope.Window, true, 100)]
     public Task Batch_of_100_keys_at_another_instance_takes_a_few_round_trips(DeduplicationScope scope, bool inTransaction, int firstKey) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination first = site.Start();
-            Coordination distant = site.StartDistant(1, latencyMs: 10)[0];
+            Coordination first = cluster.Start();
+            Coordination distant = cluster.StartDistant(1, latencyMs: 10)[0];
             await first.Queues.SetAsync("q", new QueueSettings { Deduplicate = scope }, StateCondition.None, null, default);
             IReadOnlyList<string> ids = await EnqueueAsync(first, "q", Batch(0), inTransaction: false);
             await distant.Queues.EnqueueAsync("warm-up", [Keyed(0)], null, default);
-            TimeSpan start = site.Now;
+            TimeSpan start = cluster.Now;
 
             IReadOnlyList<string> again = await EnqueueAsync(distant, "q", Batch(firstKey), inTransaction);
 
-            Assert.InRange((site.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);
+            Assert.InRange((cluster.Now - start) / TimeSpan.FromMilliseconds(20), 1, 25);
             Assert.Equal(firstKey == 0 ? ids : [], again.Intersect(ids));
 
             static NewMessage[] Batch(int from) => [.. Enumerable.Range(from, 100).Select(number => Keyed(number, $"key {number}"))];
@@ -166,56 +165,56 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     [Fact]
     public Task Deduplication_key_follows_its_message_through_priority_changes() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.SetAsync(
                 "q",
                 new QueueSettings { Deduplicate = DeduplicationScope.UntilAcked },
                 StateCondition.None,
                 null,
-                s_never
+                CancellationToken.None
             );
             NewMessage[] keyed = [new NewMessage(TestMessages.Bodies(1)[0]) { DeduplicationKey = "k" }];
-            string id = (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId;
+            string id = (await queues.EnqueueAsync("q", keyed, null, CancellationToken.None))[0].MessageId;
             foreach (int priority in (int[])[5, 9, 0])
             {
-                id = (await queues.Messages.ChangeAsync("q", id, null, priority, null, s_never)).MessageId;
+                id = (await queues.Messages.ChangeAsync("q", id, null, priority, null, CancellationToken.None)).MessageId;
                 // Let the sweep run, which deletes expired keys.
-                await site.PassAsync(TimeSpan.FromMinutes(2));
-                Assert.Equal(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId);
+                await cluster.PassAsync(TimeSpan.FromMinutes(2));
+                Assert.Equal(id, (await queues.EnqueueAsync("q", keyed, null, CancellationToken.None))[0].MessageId);
             }
 
-            LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            Assert.Empty(await queues.AckAsync("q", [message.LeaseId], s_never));
-            Assert.NotEqual(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0].MessageId);
+            LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None));
+            Assert.Empty(await queues.AckAsync("q", [message.LeaseId], CancellationToken.None));
+            Assert.NotEqual(id, (await queues.EnqueueAsync("q", keyed, null, CancellationToken.None))[0].MessageId);
         });
 
     [Fact]
     public Task Deduplication_key_rejects_duplicates_until_its_message_is_acknowledged_or_expired() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.SetAsync(
                 "q",
                 new QueueSettings { Deduplicate = DeduplicationScope.UntilAcked },
                 StateCondition.None,
                 null,
-                s_never
+                CancellationToken.None
             );
             string first = await EnqueueAsync(TimeSpan.FromDays(1));
             // Longer than the maximum deduplication window plus a sweep interval.
-            await site.PassAsync(TimeSpan.FromMinutes(70));
+            await cluster.PassAsync(TimeSpan.FromMinutes(70));
             Assert.Equal(first, await EnqueueAsync(null));
-            LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
             Assert.Equal(first, await EnqueueAsync(null));
 
-            Assert.Empty(await queues.AckAsync("q", [message.LeaseId], s_never));
+            Assert.Empty(await queues.AckAsync("q", [message.LeaseId], CancellationToken.None));
 
             string second = await EnqueueAsync(TimeSpan.FromSeconds(1));
             Assert.NotEqual(first, second);
             // An expired message frees its key even before it is deleted.
-            await site.PassAsync(TimeSpan.FromSeconds(1.1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1.1));
             Assert.NotEqual(second, await EnqueueAsync(null));
 
             async Task<string> EnqueueAsync(TimeSpan? life) =>
@@ -224,7 +223,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
                         "q",
                         [new NewMessage(TestMessages.Bodies(1)[0]) { DeduplicationKey = "k", TimeToLive = life }],
                         null,
-                        s_never
+                        CancellationToken.None
                     )
                 )[0].MessageId;
         });
@@ -235,10 +234,10 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         instance.Time.Start(() => true);
         NewMessage[] keyed = [Message(1) with { DeduplicationKey = "k" }];
-        await instance.Queues.EnqueueAsync("q", keyed, null, s_never);
+        await instance.Queues.EnqueueAsync("q", keyed, null, CancellationToken.None);
         // The proxy below intercepts the next read, which must be the read of the deduplication key. An enqueue may first read the queue to
         // count its messages, so get that done now with an extra enqueue.
-        await instance.Queues.EnqueueAsync("q", [Message(2)], null, s_never);
+        await instance.Queues.EnqueueAsync("q", [Message(2)], null, CancellationToken.None);
         string keys = (await instance.Queue.TreeAsync())!.Value.Keys;
         string shard = $"{keys}/{Assert.Single((await instance.Direct.GetChildrenAsync(keys))!.Names)}";
         string key = $"{shard}/{Assert.Single((await instance.Direct.GetChildrenAsync(shard))!.Names)}";
@@ -255,7 +254,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
             RequestKind.MultiRead
         );
 
-        Task<IReadOnlyList<EnqueueResult>> enqueue = instance.Queues.EnqueueAsync("q", keyed, null, s_never);
+        Task<IReadOnlyList<EnqueueResult>> enqueue = instance.Queues.EnqueueAsync("q", keyed, null, CancellationToken.None);
         await Task.Run(read.Wait);
         await instance.Direct.DeleteAsync(key);
         removed.Set();
@@ -266,9 +265,9 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     }
 
     /// <summary>Runs a race on a new queue for each point between two round trips of an instance that is 20 ms from ZooKeeper.</summary>
-    private static async Task RaceAsync(VirtualSite site, Func<string, TimeSpan, Task> race)
+    private static async Task RaceAsync(VirtualCluster cluster, Func<string, TimeSpan, Task> race)
     {
-        await site.PassAsync(TimeSpan.FromSeconds(2));
+        await cluster.PassAsync(TimeSpan.FromSeconds(2));
         for (int ms = 0; ms < 600; ms += 20)
         {
             await race($"q{ms}", TimeSpan.FromMilliseconds(ms));
@@ -292,13 +291,13 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
             return await instance.Queues.EnqueueAsync(queue, messages, null, default).IdsAsync();
         }
 
-        TransactionAnswer answer = await instance.Transactions.RunAsync(
+        TransactionAnswer response = await instance.Transactions.RunAsync(
             [],
             [new TransactionOperation.Enqueue(queue, messages)],
             [],
             null,
             default
         );
-        return [.. Assert.IsType<TransactionAnswer.Done>(answer).Results[0].Enqueued!.Select(result => result.MessageId)];
+        return [.. Assert.IsType<TransactionAnswer.Done>(response).Results[0].Enqueued!.Select(result => result.MessageId)];
     }
 }

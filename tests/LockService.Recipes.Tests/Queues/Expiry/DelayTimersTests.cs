@@ -15,19 +15,18 @@ namespace LockService.Recipes.Tests.Queues.Expiry;
 /// </summary>
 public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
     public Task Wall_clock_error_of_an_hour_affects_no_delay_or_ttl(int hours) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination right = site.Start();
+            Coordination right = cluster.Start();
             await using var wrong = new Coordination(
-                site.Options(),
-                new FaultyClock(site.Clock)
+                cluster.Options(),
+                new FaultyClock(cluster.Clock)
                 {
                     WallClockError = TimeSpan.FromHours(hours),
                     MonotonicOffset = TimeSpan.FromHours(Math.Abs(hours)),
@@ -35,85 +34,110 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
                 NullLoggerFactory.Instance
             );
             await Eventually.TrueAsync("both are there", async () =>
-                await wrong.Queues.GetAsync("q", s_never) is null && await right.Queues.GetAsync("q", s_never) is null
+                await wrong.Queues.GetAsync("q", CancellationToken.None) is null
+                && await right.Queues.GetAsync("q", CancellationToken.None) is null
             );
-            await wrong.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromSeconds(2) }], null, s_never);
-            TimeSpan begin = site.Now;
-            await wrong.Queues.EnqueueAsync("short", [Message(2) with { TimeToLive = TimeSpan.FromSeconds(2) }], null, s_never);
-            await wrong.Queues.EnqueueAsync("long", [Message(3) with { TimeToLive = TimeSpan.FromMinutes(2) }], null, s_never);
+            await wrong.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromSeconds(2) }], null, CancellationToken.None);
+            TimeSpan begin = cluster.Now;
+            await wrong.Queues.EnqueueAsync(
+                "short",
+                [Message(2) with { TimeToLive = TimeSpan.FromSeconds(2) }],
+                null,
+                CancellationToken.None
+            );
+            await wrong.Queues.EnqueueAsync(
+                "long",
+                [Message(3) with { TimeToLive = TimeSpan.FromMinutes(2) }],
+                null,
+                CancellationToken.None
+            );
 
-            IReadOnlyList<LeasedMessage> delayed = await right.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(2), s_lease, s_never);
+            IReadOnlyList<LeasedMessage> delayed = await right.Queues.DequeueAsync(
+                "q",
+                1,
+                TimeSpan.FromMinutes(2),
+                s_lease,
+                CancellationToken.None
+            );
 
             // An error of an hour in either direction would fail one of these assertions.
             Assert.Equal(1, TestMessages.Number(Assert.Single(delayed)));
-            Assert.InRange(site.Now - begin, TimeSpan.FromSeconds(2), s_late + TimeSpan.FromSeconds(2));
-            await site.PassAsync(s_late);
-            Assert.Empty(await right.Queues.DequeueAsync("short", 1, TimeSpan.Zero, s_lease, s_never));
-            Assert.Single(await right.Queues.DequeueAsync("long", 1, TimeSpan.Zero, s_lease, s_never));
+            Assert.InRange(cluster.Now - begin, TimeSpan.FromSeconds(2), s_late + TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(s_late);
+            Assert.Empty(await right.Queues.DequeueAsync("short", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
+            Assert.Single(await right.Queues.DequeueAsync("long", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
         });
 
     [Fact]
     public Task Delay_timers_of_messages_purged_by_another_instance_are_pruned_while_a_valid_timer_fires_on_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination instance, QueueRecipe other) = (site.Start(), site.Start().Queues);
+            (Coordination instance, QueueRecipe other) = (cluster.Start(), cluster.Start().Queues);
             NewMessage[] hundred = [.. Enumerable.Range(0, 100).Select(i => Message(i) with { Delay = TimeSpan.FromHours(1) })];
-            await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
-            TimeSpan begin = site.Now;
+            await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, CancellationToken.None);
+            TimeSpan begin = cluster.Now;
 
             for (int round = 0; round < 40; round++)
             {
-                await instance.Queues.EnqueueAsync("q", hundred, null, s_never);
-                Assert.Equal(100, await other.Messages.PurgeAsync("q", MessageState.Delayed, null, s_never));
+                await instance.Queues.EnqueueAsync("q", hundred, null, CancellationToken.None);
+                Assert.Equal(100, await other.Messages.PurgeAsync("q", MessageState.Delayed, null, CancellationToken.None));
                 Assert.InRange(instance.Get<DelayTimers>().Count, 1, 1_100);
             }
 
-            Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
+            Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, CancellationToken.None));
             // The "kept" message must become ready after exactly 4 minutes. If its timer had been wrongly pruned, the sweep would have
             // restored the timer, but the message would be a second late. The tolerance is small enough to detect that.
-            Assert.Equal(240, (site.Now - begin).TotalSeconds, tolerance: 0.2);
+            Assert.Equal(240, (cluster.Now - begin).TotalSeconds, tolerance: 0.2);
         });
 
     [Fact]
     public Task Delay_ends_on_time_after_its_instance_has_stopped() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination gone = site.Start();
-            await gone.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
-            TimeSpan begin = site.Now;
-            Coordination next = site.Start();
-            await site.PassAsync(TimeSpan.FromMinutes(1));
-            Assert.Equal(1, (await next.Queues.GetAsync("q", s_never))!.Delayed);
+            Coordination gone = cluster.Start();
+            await gone.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, CancellationToken.None);
+            TimeSpan begin = cluster.Now;
+            Coordination next = cluster.Start();
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(1, (await next.Queues.GetAsync("q", CancellationToken.None))!.Delayed);
             await gone.DisposeAsync();
 
-            IReadOnlyList<LeasedMessage> messages = await next.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(10), s_lease, s_never);
+            IReadOnlyList<LeasedMessage> messages = await next.Queues.DequeueAsync(
+                "q",
+                1,
+                TimeSpan.FromMinutes(10),
+                s_lease,
+                CancellationToken.None
+            );
 
             Assert.Equal(1, TestMessages.Number(Assert.Single(messages)));
-            Assert.InRange(site.Now - begin, TimeSpan.FromMinutes(4), s_late + TimeSpan.FromMinutes(4));
+            Assert.InRange(cluster.Now - begin, TimeSpan.FromMinutes(4), s_late + TimeSpan.FromMinutes(4));
         });
 
     [Theory]
     [InlineData(0)]
     [InlineData(30)]
     public Task Changed_delay_takes_effect_after_the_instance_that_changed_it_has_stopped(int seconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, s_never))[0].MessageId;
-            Coordination gone = site.Start();
+            QueueRecipe queues = cluster.Start().Queues;
+            string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, CancellationToken.None))[
+                0
+            ].MessageId;
+            Coordination gone = cluster.Start();
             Assert.Equal(
                 MessageChange.Done,
-                (await gone.Queues.Messages.ChangeAsync("q", id, TimeSpan.FromSeconds(seconds), null, null, s_never)).Change
+                (await gone.Queues.Messages.ChangeAsync("q", id, TimeSpan.FromSeconds(seconds), null, null, CancellationToken.None)).Change
             );
             if (seconds == 0)
             {
-                Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+                Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
             }
 
             await gone.DisposeAsync();
-            await site.PassAsync(TimeSpan.FromMinutes(3));
+            await cluster.PassAsync(TimeSpan.FromMinutes(3));
 
-            Assert.Equal(1, (await queues.GetAsync("q", s_never))!.Ready);
+            Assert.Equal(1, (await queues.GetAsync("q", CancellationToken.None))!.Ready);
         });
 
     /// <summary>
@@ -126,15 +150,17 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         instance.Time.Start(() => true);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), CancellationToken.None);
         for (int delivery = 1; delivery <= 2; delivery++)
         {
-            LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            LeasedMessage message = Assert.Single(
+                await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None)
+            );
             string[] lease = [message.LeaseId];
             Assert.Empty(
                 delivery == 1
-                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, s_never)
-                    : await instance.Queues.AckAsync("q", lease, s_never)
+                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, CancellationToken.None)
+                    : await instance.Queues.AckAsync("q", lease, CancellationToken.None)
             );
         }
 
@@ -145,7 +171,7 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
         [
             .. Enumerable.Range(1, delays).Select(number => Message(number) with { Delay = TimeSpan.FromMilliseconds(300) }),
         ];
-        await instance.Queues.EnqueueAsync("q", delayed, null, s_never);
+        await instance.Queues.EnqueueAsync("q", delayed, null, CancellationToken.None);
 
         var delivered = new List<int>();
         while (delivered.Count < delays)
@@ -155,7 +181,7 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
                 delays,
                 TimeSpan.FromSeconds(20),
                 s_lease,
-                s_never
+                CancellationToken.None
             );
             Assert.True(messages.Count > 0, $"{delivered.Count} of {delays} delays have ended");
             delivered.AddRange(messages.Select(TestMessages.Number));

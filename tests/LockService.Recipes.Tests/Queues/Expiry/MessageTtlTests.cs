@@ -25,15 +25,15 @@ public sealed class MessageTtlTests
     [Theory]
     [MemberData(nameof(States))]
     public Task Expired_message_is_deleted_without_any_request(string state) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await ArrangeAsync(site.Start().Queues, state);
+            await ArrangeAsync(cluster.Start().Queues, state);
 
-            await site.PassAsync(s_afterTtl);
+            await cluster.PassAsync(s_afterTtl);
 
             foreach (QueueFolder shelf in Enum.GetValues<QueueFolder>())
             {
-                Assert.Equal(0, await new QueueNodes(site.Observer, "q").CountAsync(shelf));
+                Assert.Equal(0, await new QueueNodes(cluster.Observer, "q").CountAsync(shelf));
             }
         });
 
@@ -44,14 +44,14 @@ public sealed class MessageTtlTests
     [Theory]
     [MemberData(nameof(States))]
     public Task Expired_message_is_invisible_to_every_operation_before_it_is_deleted(string state) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination survivor = StartWithoutSweeps(site);
+            await using Coordination survivor = StartWithoutSweeps(cluster);
             QueueRecipe queues = survivor.Queues;
-            Coordination stopped = site.Start();
+            Coordination stopped = cluster.Start();
             string id = await ArrangeAsync(stopped.Queues, state);
             await stopped.DisposeAsync();
-            await site.PassAsync(s_afterTtl);
+            await cluster.PassAsync(s_afterTtl);
 
             QueueState counts = (await queues.GetAsync("q", default))!;
             Assert.Equal((0, 0, 0, null), (counts.Ready, counts.Delayed, counts.DeadLettered, counts.OldestAge));
@@ -65,21 +65,21 @@ public sealed class MessageTtlTests
             Assert.Equal(MessageChange.NotFound, await queues.Messages.RemoveAsync("q", id, isForced: false, null, default));
             Assert.Equal(0, await queues.Messages.RedriveAsync("q", null, null, default));
             Assert.Equal(0, await queues.Messages.PurgeAsync("q", null, null, default));
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
+            Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
         });
 
     [Theory]
     [MemberData(nameof(States))]
     public Task Expired_message_frees_its_capacity_deduplication_key_and_group_after_its_instance_stopped(string state) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination survivor = StartWithoutSweeps(site);
+            await using Coordination survivor = StartWithoutSweeps(cluster);
             QueueRecipe queues = survivor.Queues;
-            Coordination stopped = site.Start();
+            Coordination stopped = cluster.Start();
             string expired = await ArrangeAsync(stopped.Queues, state, maxLength: 1);
             await stopped.DisposeAsync();
-            await site.PassAsync(s_afterTtl);
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
+            await cluster.PassAsync(s_afterTtl);
+            Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
 
             string next = (await queues.EnqueueAsync("q", [Grouped(2) with { DeduplicationKey = "k" }], null, default))[0].MessageId;
             await queues.PauseAsync("q", pauses: false, null, default);
@@ -94,17 +94,17 @@ public sealed class MessageTtlTests
     [InlineData("dead", 0)]
     [InlineData("dead", 1)]
     public Task Waiting_consumer_gets_the_next_message_of_the_group_when_the_blocking_one_expires(string state, int consumer) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe[] instances = [cluster.Start().Queues, cluster.Start().Queues];
             await ArrangeAsync(instances[0], state);
-            TimeSpan begin = site.Now;
+            TimeSpan begin = cluster.Now;
             await instances[0].EnqueueAsync("q", [Grouped(2)], null, default);
 
             IReadOnlyList<LeasedMessage> next = await instances[consumer].DequeueAsync("q", 9, s_long, s_long, default);
 
             Assert.Equal(2, TestMessages.Number(Assert.Single(next)));
-            Assert.Equal(s_ttl.TotalSeconds, (site.Now - begin).TotalSeconds, tolerance: 0.4);
+            Assert.Equal(s_ttl.TotalSeconds, (cluster.Now - begin).TotalSeconds, tolerance: 0.4);
         });
 
     [Theory]
@@ -112,13 +112,13 @@ public sealed class MessageTtlTests
     [InlineData("nack")]
     [InlineData("timeout")]
     public Task Leased_message_past_its_ttl_cannot_be_extended_and_is_deleted_when_its_lease_ends(string end) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.SetAsync("q", Settings(maxDeliveries: 1), StateCondition.None, null, default);
             await queues.EnqueueAsync("q", [Grouped(1) with { TimeToLive = s_ttl }, Grouped(2)], null, default);
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, 2 * s_ttl, default)).LeaseId];
-            await site.PassAsync(s_afterTtl);
+            await cluster.PassAsync(s_afterTtl);
 
             Assert.Equal(lease, await queues.ExtendAsync("q", lease, s_long, default));
             Assert.Equal(1, (await queues.GetAsync("q", default))!.Leased);
@@ -132,28 +132,28 @@ public sealed class MessageTtlTests
                     Assert.Empty(await queues.NackAsync("q", lease, s_long, default));
                     break;
                 default:
-                    await site.PassAsync(s_ttl);
+                    await cluster.PassAsync(s_ttl);
                     break;
             }
 
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
+            Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
             Assert.Equal(2, TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_long, default))));
         });
 
     [Fact]
     public Task Instance_that_has_just_started_does_not_deliver_an_expired_message() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            await using Coordination timekeeper = StartWithoutSweeps(site);
-            Coordination stopped = site.Start();
+            await using Coordination timekeeper = StartWithoutSweeps(cluster);
+            Coordination stopped = cluster.Start();
             await ArrangeAsync(stopped.Queues, "ready");
             await stopped.DisposeAsync();
-            await site.PassAsync(s_afterTtl);
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
-            await using Coordination fresh = site.StartWithoutSweeps();
+            await cluster.PassAsync(s_afterTtl);
+            Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
+            await using Coordination fresh = cluster.StartWithoutSweeps();
 
             Task<IReadOnlyList<LeasedMessage>> dequeue = fresh.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(200));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
             fresh.Get<SharedClock>().Start(() => false);
 
             Assert.Empty(await dequeue);
@@ -161,16 +161,16 @@ public sealed class MessageTtlTests
 
     [Fact]
     public Task Instance_that_has_just_started_does_not_extend_the_lease_of_an_expired_message() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await ArrangeAsync(queues, "ready");
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default)).LeaseId];
-            await site.PassAsync(s_afterTtl);
-            await using Coordination fresh = site.StartWithoutSweeps();
+            await cluster.PassAsync(s_afterTtl);
+            await using Coordination fresh = cluster.StartWithoutSweeps();
 
             Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(200));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
             fresh.Get<SharedClock>().Start(() => false);
 
             Assert.Equal(lease, await extend);
@@ -178,9 +178,9 @@ public sealed class MessageTtlTests
 
     [Fact]
     public Task Messages_with_different_ttls_in_several_segments_are_each_deleted_on_time() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             NewMessage[] hundred =
             [
                 .. Enumerable.Range(0, 100).Select(i => new NewMessage(TestMessages.Bodies(i)[0]) { TimeToLive = s_ttl * (2 - (i % 2)) }),
@@ -190,19 +190,19 @@ public sealed class MessageTtlTests
                 await queues.EnqueueAsync("q", hundred, null, default);
             }
 
-            await site.PassAsync(s_afterTtl);
-            Assert.Equal(600, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
-            await site.PassAsync(s_ttl);
-            Assert.Equal(0, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
+            await cluster.PassAsync(s_afterTtl);
+            Assert.Equal(600, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
+            await cluster.PassAsync(s_ttl);
+            Assert.Equal(0, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
         });
 
     /// <summary>
     /// Starts an instance that only keeps the shared clock running. A fully started instance would sweep and take over the TTL timers when
     /// another instance stops.
     /// </summary>
-    private static Coordination StartWithoutSweeps(VirtualSite site)
+    private static Coordination StartWithoutSweeps(VirtualCluster cluster)
     {
-        Coordination instance = site.StartWithoutSweeps();
+        Coordination instance = cluster.StartWithoutSweeps();
         instance.Get<SharedClock>().Start(() => true);
         return instance;
     }

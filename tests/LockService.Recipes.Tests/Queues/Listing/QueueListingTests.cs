@@ -12,7 +12,6 @@ namespace LockService.Recipes.Tests.Queues.Listing;
 /// <summary>Tests how <see cref="QueueListing"/> lists queues.</summary>
 public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
 
     [Fact]
@@ -21,20 +20,20 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         one.Time.Start(() => true);
-        await one.Queues.SetAsync("empty", new QueueSettings { MaxLength = 7 }, StateCondition.None, null, s_never);
-        await one.Queues.SetAsync("b", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, s_never);
-        await one.Queues.EnqueueAsync("b", TestMessages.Bodies(1, 2, 3, 4), s_never);
-        IReadOnlyList<LeasedMessage> leased = await one.Queues.DequeueAsync("b", 2, TimeSpan.Zero, s_lease, s_never);
-        await one.Queues.NackAsync("b", [leased[0].LeaseId], TimeSpan.Zero, s_never);
+        await one.Queues.SetAsync("empty", new QueueSettings { MaxLength = 7 }, StateCondition.None, null, CancellationToken.None);
+        await one.Queues.SetAsync("b", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, CancellationToken.None);
+        await one.Queues.EnqueueAsync("b", TestMessages.Bodies(1, 2, 3, 4), CancellationToken.None);
+        IReadOnlyList<LeasedMessage> leased = await one.Queues.DequeueAsync("b", 2, TimeSpan.Zero, s_lease, CancellationToken.None);
+        await one.Queues.NackAsync("b", [leased[0].LeaseId], TimeSpan.Zero, CancellationToken.None);
         await one.Queues.EnqueueAsync(
             "b",
             [new NewMessage(TestMessages.Bodies(5)[0]) { Delay = TimeSpan.FromHours(1), Priority = 3 }],
             null,
-            s_never
+            CancellationToken.None
         );
-        await one.Queues.EnqueueAsync("a:1", TestMessages.Bodies(6), s_never);
+        await one.Queues.EnqueueAsync("a:1", TestMessages.Bodies(6), CancellationToken.None);
 
-        Page<QueueState> page = await two.Queues.ListAsync("", "", 100, s_never);
+        Page<QueueState> page = await two.Queues.ListAsync("", "", 100, CancellationToken.None);
 
         Assert.Equal(["a:1", "b", "empty"], page.Items.Select(queue => queue.Name));
         Assert.Null(page.Next);
@@ -53,17 +52,22 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
             }
         );
         Assert.Equal([true, true, false], page.Items.Select(queue => queue.OldestAge is not null));
-        Assert.Equal(await two.Queues.GetAsync("empty", s_never), page.Items[2]);
+        Assert.Equal(await two.Queues.GetAsync("empty", CancellationToken.None), page.Items[2]);
     }
 
     [Fact]
     public async Task Pages_have_no_gaps_and_skip_entries_that_are_not_queues()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => instance.Queues.EnqueueAsync($"q{i:d2}", TestMessages.Bodies(i), s_never)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(i => instance.Queues.EnqueueAsync($"q{i:d2}", TestMessages.Bodies(i), CancellationToken.None))
+        );
         foreach (int removed in Enumerable.Range(0, 5).Select(i => 4 * i))
         {
-            Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync($"q{removed:d2}", StateCondition.None, null, s_never));
+            Assert.Equal(
+                RemoveResult.Removed,
+                await instance.Queues.RemoveAsync($"q{removed:d2}", StateCondition.None, null, CancellationToken.None)
+            );
         }
 
         await instance.Direct.CreateAsync("/lockservice/queues/q001", "somebody else's"u8.ToArray());
@@ -73,14 +77,14 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         var seen = new List<string>();
         for (string? after = ""; after is not null; )
         {
-            Page<QueueState> page = await instance.Queues.ListAsync("q", after, 3, s_never);
+            Page<QueueState> page = await instance.Queues.ListAsync("q", after, 3, CancellationToken.None);
             seen.AddRange(page.Items.Select(queue => queue.Name));
             Assert.Equal(page.Next is null ? 2 : 3, page.Items.Count);
             after = page.Next;
         }
 
         Assert.Equal(Enumerable.Range(2, 18).Where(i => i % 4 != 0).Select(i => $"q{i:d2}"), seen);
-        Assert.Empty((await instance.Queues.ListAsync("r", "", 3, s_never)).Items);
+        Assert.Empty((await instance.Queues.ListAsync("r", "", 3, CancellationToken.None)).Items);
     }
 
     [Fact]
@@ -90,11 +94,11 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         const int all = 1_000;
         foreach (int[] some in Enumerable.Range(0, all).Chunk(100))
         {
-            await Task.WhenAll(some.Select(i => instance.Queues.EnqueueAsync($"q{i:d3}", TestMessages.Bodies(i), s_never)));
+            await Task.WhenAll(some.Select(i => instance.Queues.EnqueueAsync($"q{i:d3}", TestMessages.Bodies(i), CancellationToken.None)));
         }
 
         int before = instance.Proxy.Requests.Count;
-        Page<QueueState> page = await instance.Queues.ListAsync("", "q499", 100, s_never);
+        Page<QueueState> page = await instance.Queues.ListAsync("", "q499", 100, CancellationToken.None);
 
         ILookup<RequestKind, ProxiedRequest> took = instance.Proxy.Requests.Skip(before).ToLookup(request => request.Kind);
         Assert.Equal(Enumerable.Range(500, 100).Select(i => $"q{i:d3}"), page.Items.Select(queue => queue.Name));

@@ -10,30 +10,29 @@ namespace LockService.Recipes.Tests.Queues.Storage;
 /// <summary>Tests the history of deliveries that <see cref="DeliveryRecord"/> keeps for a message.</summary>
 public sealed class DeliveryRecordTests
 {
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
     public Task Message_keeps_its_last_five_deliveries_even_as_a_dead_letter() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
-            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 7 }, StateCondition.None, null, s_never);
-            string id = (await queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never))[0];
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 7 }, StateCondition.None, null, CancellationToken.None);
+            string id = (await queues.EnqueueAsync("q", TestMessages.Bodies(1), CancellationToken.None))[0];
             for (int i = 1; i <= 7; i++)
             {
                 TimeSpan lease = i == 6 ? TimeSpan.FromSeconds(1) : s_lease;
                 LeasedMessage message = Assert.Single(
-                    await queues.DequeueAsync("q", 1, s_wait, lease, null, s_never, owner: $"consumer {i}")
+                    await queues.DequeueAsync("q", 1, s_wait, lease, null, CancellationToken.None, owner: $"consumer {i}")
                 );
                 if (i != 6)
                 {
-                    Assert.Empty(await queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, s_never, $"reason {i}"));
+                    Assert.Empty(await queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, CancellationToken.None, $"reason {i}"));
                 }
             }
 
-            SeenMessage dead = (await queues.Messages.FindAsync("q", id, s_never))!;
+            SeenMessage dead = (await queues.Messages.FindAsync("q", id, CancellationToken.None))!;
 
             Assert.Equal((MessageState.Dead, 7), (dead.State, dead.DeliveryCount));
             Assert.Equal(
@@ -48,22 +47,22 @@ public sealed class DeliveryRecordTests
             );
             Assert.Equal(dead.Deliveries.OrderBy(delivery => delivery.AtMs), dead.Deliveries);
             // A redrive resets the delivery count but keeps the history.
-            Assert.Equal(1, await queues.Messages.RedriveAsync("q", [id, "another"], null, s_never));
-            Assert.Equal(1, Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never)).DeliveryCount);
-            Assert.Equal("reason 7", (await queues.Messages.FindAsync("q", id, s_never))!.Deliveries[^2].Reason);
+            Assert.Equal(1, await queues.Messages.RedriveAsync("q", [id, "another"], null, CancellationToken.None));
+            Assert.Equal(1, Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, CancellationToken.None)).DeliveryCount);
+            Assert.Equal("reason 7", (await queues.Messages.FindAsync("q", id, CancellationToken.None))!.Deliveries[^2].Reason);
         });
 
     /// <summary>The nack's transaction must stay below 1 MiB, because ZooKeeper closes the connection on a larger request.</summary>
     [Fact]
     public Task Repeated_nack_of_100_messages_with_the_longest_reasons_and_owners_fits_in_a_transaction() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            QueueRecipe queues = site.Start().Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             // The last nack turns the messages into dead letters. For each one, the transaction creates and deletes a znode that notifies
             // event streams, and its path contains the queue's name. So use a name that is very long when escaped.
             string queue = string.Concat(Enumerable.Repeat("\U00020000", 50));
-            await queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 6 }, StateCondition.None, null, s_never);
-            await queues.EnqueueAsync(queue, TestMessages.Bodies([.. Enumerable.Range(0, 100)]), s_never);
+            await queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 6 }, StateCondition.None, null, CancellationToken.None);
+            await queues.EnqueueAsync(queue, TestMessages.Bodies([.. Enumerable.Range(0, 100)]), CancellationToken.None);
             string reason = string.Concat(Enumerable.Repeat("\u20ac", 1_000));
             string owner = string.Concat(Enumerable.Repeat("\U0001F600", 200));
             for (int i = 0; i < 6; i++)
@@ -72,16 +71,16 @@ public sealed class DeliveryRecordTests
                 while (leases.Count < 100)
                 {
                     leases.AddRange(
-                        (await queues.DequeueAsync(queue, 100, s_wait, s_lease, null, s_never, owner: owner)).Select(message =>
-                            message.LeaseId
+                        (await queues.DequeueAsync(queue, 100, s_wait, s_lease, null, CancellationToken.None, owner: owner)).Select(
+                            message => message.LeaseId
                         )
                     );
                 }
 
-                Assert.Empty(await queues.NackAsync(queue, leases, TimeSpan.Zero, s_never, reason));
+                Assert.Empty(await queues.NackAsync(queue, leases, TimeSpan.Zero, CancellationToken.None, reason));
             }
 
-            SeenMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, s_never))!.Items[0];
+            SeenMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, CancellationToken.None))!.Items[0];
             Assert.Equal([null, null, null, null, reason], first.Deliveries.Select(delivery => delivery.Reason));
         });
 }

@@ -23,7 +23,6 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     private const int AtOnce = 100;
     private const int Consumers = 12;
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(10);
 
     [Fact]
@@ -36,7 +35,13 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
 
         while (delivered.Count < length)
         {
-            IReadOnlyList<LeasedMessage> messages = await two.Queues.DequeueAsync("q", AtOnce, TimeSpan.Zero, s_lease, s_never);
+            IReadOnlyList<LeasedMessage> messages = await two.Queues.DequeueAsync(
+                "q",
+                AtOnce,
+                TimeSpan.Zero,
+                s_lease,
+                CancellationToken.None
+            );
             Assert.NotEmpty(messages);
             delivered.AddRange(messages.Select(TestMessages.Number));
             // Acknowledge only the even messages. The odd ones stay leased and pile up at the head of the queue, where later dequeues must
@@ -44,13 +49,13 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
             await two.Queues.AckAsync(
                 "q",
                 [.. messages.Where(message => TestMessages.Number(message) % 2 == 0).Select(message => message.LeaseId)],
-                s_never
+                CancellationToken.None
             );
         }
 
         Assert.Equal(Enumerable.Range(0, length), delivered);
-        Assert.Empty(await two.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        Assert.True((await one.Queues.GetAsync("q", s_never)) is { Ready: 0 } state && state.Leased == length / 2);
+        Assert.Empty(await two.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None));
+        Assert.True((await one.Queues.GetAsync("q", CancellationToken.None)) is { Ready: 0 } state && state.Leased == length / 2);
     }
 
     [Fact]
@@ -88,15 +93,18 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         await instance.Direct.CreateAsync("/container/child", default, CreateMode.Persistent);
         await instance.Direct.DeleteAsync("/container/child");
         await Eventually.TrueAsync("the container is gone", async () => await instance.Direct.ExistsAsync("/container") is null);
-        await instance.Get<QueueSweep>().SweepAsync(s_never);
+        await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
         Assert.Equal(current.Order(), await SegmentsAsync());
 
         // These two messages take the last number of the first segment and the first number of the next.
         await EnqueueAndAcknowledgeAsync(instance, 2);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(7), s_never);
-        await instance.Get<QueueSweep>().SweepAsync(s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(7), CancellationToken.None);
+        await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
         Assert.Equal(["deliveries/0-1", "leased/0-1", "messages/0-1", "returned/0-1"], await SegmentsAsync());
-        Assert.Equal(7, TestMessages.Number(Assert.Single(await instance.Queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never))));
+        Assert.Equal(
+            7,
+            TestMessages.Number(Assert.Single(await instance.Queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None)))
+        );
 
         async Task<IEnumerable<string>> SegmentsAsync()
         {
@@ -135,7 +143,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         foreach (string data in new[] { "not ours", "null", "{\"next\":[]}", "{\"next\":null}" })
         {
             await instance.Direct.SetDataAsync((await instance.Queue.TreeAsync())!.Value.Tail, Encoding.ASCII.GetBytes(data), -1);
-            await instance.Get<QueueSweep>().SweepAsync(s_never);
+            await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
         }
     }
 
@@ -144,15 +152,28 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         for (int done = 0; done < count; done += 100)
         {
             int some = Math.Min(100, count - done);
-            await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, some)]), s_never);
-            IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.Zero, s_lease, s_never);
-            Assert.Empty(await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, s_never));
+            await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, some)]), CancellationToken.None);
+            IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
+                "q",
+                some,
+                TimeSpan.Zero,
+                s_lease,
+                CancellationToken.None
+            );
+            Assert.Empty(
+                await instance.Queues.NackAsync(
+                    "q",
+                    [.. messages.Select(message => message.LeaseId)],
+                    TimeSpan.Zero,
+                    CancellationToken.None
+                )
+            );
             for (int acknowledged = 0; acknowledged < some; acknowledged += messages.Count)
             {
                 // Wait, because some of the messages may not be ready again yet.
-                messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.FromSeconds(20), s_lease, s_never);
+                messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.FromSeconds(20), s_lease, CancellationToken.None);
                 Assert.NotEmpty(messages);
-                Assert.Empty(await instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never));
+                Assert.Empty(await instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], CancellationToken.None));
             }
         }
     }
@@ -170,7 +191,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         async Task ConsumeAsync(int consumer)
         {
             QueueRecipe queues = instances[consumer % instances.Length].Queues;
-            while (await queues.DequeueAsync("q", 5, TimeSpan.Zero, s_lease, s_never) is { Count: > 0 } messages)
+            while (await queues.DequeueAsync("q", 5, TimeSpan.Zero, s_lease, CancellationToken.None) is { Count: > 0 } messages)
             {
                 foreach (LeasedMessage message in messages)
                 {
@@ -178,7 +199,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
                     delivered.Enqueue(TestMessages.Number(message));
                 }
 
-                Assert.Empty(await queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never));
+                Assert.Empty(await queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], CancellationToken.None));
             }
         }
 
@@ -196,7 +217,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Queues.SetAsync("q", new QueueSettings { MaxLength = 25 }, StateCondition.None, null, s_never);
+        await one.Queues.SetAsync("q", new QueueSettings { MaxLength = 25 }, StateCondition.None, null, CancellationToken.None);
 
         bool[] taken = await Task.WhenAll(Enumerable.Range(0, 40).Select(i => TryEnqueueAsync((i % 2 == 0 ? one : two).Queues, i)));
 
@@ -213,13 +234,15 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Queues.SetAsync("q", new QueueSettings { MaxLength = 10 }, StateCondition.None, null, s_never);
-        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
-        await two.Queues.EnqueueAsync("q", TestMessages.Bodies(3, 4, 5, 6, 7, 8), s_never);
+        await one.Queues.SetAsync("q", new QueueSettings { MaxLength = 10 }, StateCondition.None, null, CancellationToken.None);
+        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+        await two.Queues.EnqueueAsync("q", TestMessages.Bodies(3, 4, 5, 6, 7, 8), CancellationToken.None);
 
-        await Assert.ThrowsAsync<QueueFullException>(() => one.Queues.EnqueueAsync("q", TestMessages.Bodies(9, 10, 11), s_never));
-        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(9, 10), s_never);
-        await Assert.ThrowsAsync<QueueFullException>(() => two.Queues.EnqueueAsync("q", TestMessages.Bodies(11), s_never));
+        await Assert.ThrowsAsync<QueueFullException>(() =>
+            one.Queues.EnqueueAsync("q", TestMessages.Bodies(9, 10, 11), CancellationToken.None)
+        );
+        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(9, 10), CancellationToken.None);
+        await Assert.ThrowsAsync<QueueFullException>(() => two.Queues.EnqueueAsync("q", TestMessages.Bodies(11), CancellationToken.None));
 
         Assert.Equal(10, await one.Queue.CountAsync(QueueFolder.Messages));
     }
@@ -228,15 +251,25 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     public async Task Redriven_dead_letters_count_towards_the_maximum_length()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 3, MaxDeliveries = 1 }, StateCondition.None, null, s_never);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), s_never);
-        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 3, TimeSpan.Zero, s_lease, s_never);
-        Assert.Empty(await instance.Queues.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, s_never));
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(4), s_never);
+        await instance.Queues.SetAsync(
+            "q",
+            new QueueSettings { MaxLength = 3, MaxDeliveries = 1 },
+            StateCondition.None,
+            null,
+            CancellationToken.None
+        );
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), CancellationToken.None);
+        IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 3, TimeSpan.Zero, s_lease, CancellationToken.None);
+        Assert.Empty(
+            await instance.Queues.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, CancellationToken.None)
+        );
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(4), CancellationToken.None);
 
-        Assert.Equal(3, await instance.Queues.Messages.RedriveAsync("q", null, null, s_never));
+        Assert.Equal(3, await instance.Queues.Messages.RedriveAsync("q", null, null, CancellationToken.None));
 
-        await Assert.ThrowsAsync<QueueFullException>(() => instance.Queues.EnqueueAsync("q", TestMessages.Bodies(5), s_never));
+        await Assert.ThrowsAsync<QueueFullException>(() =>
+            instance.Queues.EnqueueAsync("q", TestMessages.Bodies(5), CancellationToken.None)
+        );
     }
 
     [Fact]
@@ -244,9 +277,9 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await FillAsync(instance);
-        await instance.Queues.DequeueAsync("q", AtOnce, TimeSpan.Zero, s_lease, s_never);
+        await instance.Queues.DequeueAsync("q", AtOnce, TimeSpan.Zero, s_lease, CancellationToken.None);
 
-        Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, s_never));
+        Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, CancellationToken.None));
 
         await Eventually.TrueAsync("all is removed", async () =>
             (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0
@@ -258,11 +291,11 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     public async Task Sweep_finishes_the_deletion_of_a_queue_after_a_crash()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), s_never);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
         QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
         await instance.Direct.CommitAsync(new Transaction().Delete(tree.Tail).Delete(tree.Pointer));
 
-        await instance.Get<QueueSweep>().SweepAsync(s_never);
+        await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
 
         Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names);
     }
@@ -271,7 +304,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
     {
         try
         {
-            await queues.EnqueueAsync("q", TestMessages.Bodies(number), s_never);
+            await queues.EnqueueAsync("q", TestMessages.Bodies(number), CancellationToken.None);
             return true;
         }
         catch (QueueFullException)
@@ -282,10 +315,10 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
 
     private async Task FillAsync(TestInstance instance)
     {
-        await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 1_000_000 }, StateCondition.None, null, s_never);
+        await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 1_000_000 }, StateCondition.None, null, CancellationToken.None);
         for (int i = 0; i < length; i += AtOnce)
         {
-            await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(i, AtOnce)]), s_never);
+            await instance.Queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(i, AtOnce)]), CancellationToken.None);
         }
     }
 

@@ -12,9 +12,9 @@ public sealed class QueueStallTests
 {
     [Fact]
     public Task Queues_without_acknowledgements_stall_and_others_do_not_as_seen_by_a_new_instance() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination other) = (site.Start(), site.Start());
+            (Coordination one, Coordination other) = (cluster.Start(), cluster.Start());
             foreach (string queue in (string[])["abandoned", "hung", "slow", "slow-elsewhere", "paused"])
             {
                 await EnqueueAsync(one, queue, 10);
@@ -27,16 +27,16 @@ public sealed class QueueStallTests
             Assert.Single(await DequeueAsync(other, "hung"));
             for (int round = 0; round < 4; round++)
             {
-                await site.PassAsync(TimeSpan.FromMinutes(3));
+                await cluster.PassAsync(TimeSpan.FromMinutes(3));
                 await ConsumeAsync(one, "slow");
                 await ConsumeAsync(other, "slow-elsewhere");
                 await FailAsync(other, "failing");
             }
 
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
             await one.DisposeAsync();
             await other.DisposeAsync();
-            Coordination next = site.Start();
+            Coordination next = cluster.Start();
 
             Assert.Equal((12, 12), await MinutesAsync(next, "abandoned"));
             Assert.Equal((12, 12), await MinutesAsync(next, "hung"));
@@ -53,18 +53,18 @@ public sealed class QueueStallTests
 
     [Fact]
     public Task Age_counts_from_the_first_due_time_through_retries_and_restarts_with_a_redrive() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 2 }, StateCondition.None, null, default);
             await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
             await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(1));
-            await site.PassAsync(TimeSpan.FromMinutes(2.2));
+            await cluster.PassAsync(TimeSpan.FromMinutes(2.2));
             Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
 
             await FailAsync(instance, "q");
             await FailAsync(instance, "q");
-            await site.PassAsync(TimeSpan.FromMinutes(1.2));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
             Assert.Equal((2, 2), await MinutesAsync(instance, "q"));
 
             await FailAsync(instance, "q");
@@ -76,16 +76,16 @@ public sealed class QueueStallTests
 
     [Fact]
     public Task Nack_that_removes_an_expired_message_is_no_progress() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             var message = new NewMessage("{}"u8.ToArray());
             await instance.Queues.EnqueueAsync("q", [message with { TimeToLive = TimeSpan.FromSeconds(30) }, message], null, default);
             LeasedMessage leased = Assert.Single(await DequeueAsync(instance, "q"));
-            await site.PassAsync(TimeSpan.FromMinutes(1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
 
             Assert.Empty(await instance.Queues.NackAsync("q", [leased.LeaseId], null, CancellationToken.None));
-            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
             Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
         });

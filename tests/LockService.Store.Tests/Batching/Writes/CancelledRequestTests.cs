@@ -20,12 +20,12 @@ public sealed class CancelledRequestTests
 {
     [Fact]
     public Task Increment_cancelled_before_its_write_is_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             CounterRecipe counters = instance.Counters;
 
-            await RunTwiceAndCancelOnceAsync(site, instance, (key, token) =>
+            await RunTwiceAndCancelOnceAsync(cluster, instance, (key, token) =>
                 counters.IncrementAsync("c", new IncrementOptions { Key = key }, token)
             );
 
@@ -34,25 +34,27 @@ public sealed class CancelledRequestTests
 
     [Fact]
     public Task Enqueue_cancelled_before_its_write_is_not_applied() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             QueueRecipe queues = instance.Queues;
 
-            await RunTwiceAndCancelOnceAsync(site, instance, (key, token) => queues.EnqueueAsync("q", [new("1"u8.ToArray())], key, token));
+            await RunTwiceAndCancelOnceAsync(cluster, instance, (key, token) =>
+                queues.EnqueueAsync("q", [new("1"u8.ToArray())], key, token)
+            );
 
             Assert.Equal(2, (await queues.GetAsync("q", default))!.Ready);
         });
 
     [Fact]
     public Task Dequeue_cancelled_before_its_write_delivers_no_message() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = site.Start();
+            Coordination instance = cluster.Start();
             QueueRecipe queues = instance.Queues;
             await queues.EnqueueAsync("q", [new("1"u8.ToArray()), new("2"u8.ToArray()), new("3"u8.ToArray())], key: null, default);
 
-            await RunTwiceAndCancelOnceAsync(site, instance, DequeueAsync);
+            await RunTwiceAndCancelOnceAsync(cluster, instance, DequeueAsync);
 
             Assert.Equal(1, Assert.Single(await DequeueAsync(key: null, default)).DeliveryCount);
 
@@ -62,9 +64,9 @@ public sealed class CancelledRequestTests
 
     [Fact]
     public Task Assignment_request_cancelled_before_its_write_does_not_release_partitions() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            GroupRecipe groups = site.Start().Groups;
+            GroupRecipe groups = cluster.Start().Groups;
             MemberLease owner = await TestGroups.JoinedAsync(groups, "owner");
             await AssignAsync(owner);
             await AssignAsync(await TestGroups.JoinedAsync(groups, "newcomer"));
@@ -76,7 +78,7 @@ public sealed class CancelledRequestTests
                 Key = TestKeys.Request("cancelled"),
             };
 
-            await SendAndCancelAsync(site, token => groups.AssignAsync("g", owner.LeaseId, release, token));
+            await SendAndCancelAsync(cluster, token => groups.AssignAsync("g", owner.LeaseId, release, token));
 
             Assert.Equal([revoked], (await AssignAsync(owner)).Revoked);
 
@@ -92,25 +94,25 @@ public sealed class CancelledRequestTests
     [InlineData("enqueue")]
     [InlineData("acquire")]
     public Task Request_cancelled_while_it_is_queued_is_never_sent(string call) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(network: network);
             await CallAsync(default);
             network.Stall(TimeSpan.FromSeconds(1));
             Task ahead = CallAsync(default);
-            await site.PassAsync(TimeSpan.FromSeconds(0.1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
 
-            using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
+            using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), cluster.Clock);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CallAsync(disconnect.Token));
             await ahead;
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             long applied = call switch
             {
                 "increment" => (await instance.Counters.GetAsync("x", default))!.Value,
                 "enqueue" => (await instance.Queues.GetAsync("x", default))!.Ready,
-                _ => (await site.Observer.ContendersAsync("x")).Count,
+                _ => (await cluster.Observer.ContendersAsync("x")).Count,
             };
             Assert.Equal(2, applied);
 
@@ -125,16 +127,16 @@ public sealed class CancelledRequestTests
 
     [Fact]
     public Task Increment_cancelled_while_its_counter_is_read_is_never_sent() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            CounterRecipe counters = site.Start(network: network).Counters;
+            VirtualNetwork network = cluster.NewNetwork();
+            CounterRecipe counters = cluster.Start(network: network).Counters;
             await counters.IncrementAsync("other", new IncrementOptions(), default);
             network.Stall(TimeSpan.FromSeconds(1));
 
-            using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
+            using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), cluster.Clock);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => counters.IncrementAsync("x", new(), disconnect.Token));
-            await site.PassAsync(TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
 
             Assert.Null(await counters.GetAsync("x", default));
         });
@@ -148,11 +150,11 @@ public sealed class CancelledRequestTests
     [InlineData("dequeue", 1)]
     [InlineData("acquire", 1)]
     public Task Steady_requests_succeed_again_after_a_stall_has_made_them_time_out(string call, int timeoutSeconds) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
+            VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(15);
-            Coordination instance = site.Start(network: network);
+            Coordination instance = cluster.Start(network: network);
             for (int i = 0; i < 5; i++)
             {
                 await instance.Queues.EnqueueAsync("x", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], key: null, default);
@@ -163,7 +165,7 @@ public sealed class CancelledRequestTests
             for (int i = 0; i < 450; i++)
             {
                 calls.Add(Record.ExceptionAsync(CallAsync).AsTask());
-                await site.PassAsync(TimeSpan.FromMilliseconds(20));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(20));
             }
 
             Exception?[] failures = await Task.WhenAll(calls);
@@ -171,7 +173,7 @@ public sealed class CancelledRequestTests
 
             async Task CallAsync()
             {
-                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), site.Clock);
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), cluster.Clock);
                 var shared = new AcquireOptions
                 {
                     Owner = "me",
@@ -191,7 +193,7 @@ public sealed class CancelledRequestTests
 
     /// <summary>Two requests fill the instance's caches, so that the third could be written without waiting for a read.</summary>
     private static async Task RunTwiceAndCancelOnceAsync(
-        VirtualSite site,
+        VirtualCluster cluster,
         Coordination instance,
         Func<KeyedRequest, CancellationToken, Task> send
     )
@@ -199,17 +201,17 @@ public sealed class CancelledRequestTests
         await send(TestKeys.Request("first"), default);
         await send(TestKeys.Request("second"), default);
         await TestKeys.ExpectRetryAsync(instance.Get<IdempotentRequests>(), TestKeys.Request("cancelled"));
-        await SendAndCancelAsync(site, token => send(TestKeys.Request("cancelled"), token));
+        await SendAndCancelAsync(cluster, token => send(TestKeys.Request("cancelled"), token));
     }
 
     /// <summary>Cancels a request right after it has started, and lets enough time pass for any write of it to commit.</summary>
-    private static async Task SendAndCancelAsync(VirtualSite site, Func<CancellationToken, Task> send)
+    private static async Task SendAndCancelAsync(VirtualCluster cluster, Func<CancellationToken, Task> send)
     {
         using var disconnect = new CancellationTokenSource();
         Task cancelled = send(disconnect.Token);
         await disconnect.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
     }
 }

@@ -25,18 +25,18 @@ public sealed class WriteBatcherTests
     [InlineData("enqueue", 3)]
     [InlineData("acquire", 3)]
     public Task Young_request_succeeds_after_a_stall_that_times_out_an_old_request_in_its_batch(string call, int timersEarlyMs) =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = site.NewNetwork();
-            var clock = new FaultyClock(site.Clock) { TimersEarlyBy = TimeSpan.FromMilliseconds(timersEarlyMs) };
-            await using var instance = new Coordination(site.Options(network), clock, NullLoggerFactory.Instance);
+            VirtualNetwork network = cluster.NewNetwork();
+            var clock = new FaultyClock(cluster.Clock) { TimersEarlyBy = TimeSpan.FromMilliseconds(timersEarlyMs) };
+            await using var instance = new Coordination(cluster.Options(network), clock, NullLoggerFactory.Instance);
             await CallAsync();
             network.Stall(TimeSpan.FromSeconds(3.5));
 
             Task first = CallAsync();
-            await site.PassAsync(TimeSpan.FromSeconds(0.2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.2));
             Task old = CallAsync();
-            await site.PassAsync(TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
             Task young = CallAsync();
 
             await Assert.ThrowsAnyAsync<CoordinationException>(() => first);
@@ -56,12 +56,12 @@ public sealed class WriteBatcherTests
 
     [Fact]
     public Task Young_request_succeeds_after_a_timeout_at_the_deadline_of_a_cancelled_request() =>
-        Scenario.RunAsync(async site =>
+        Scenario.RunAsync(async cluster =>
         {
-            var batcher = new StalledBatcher(site.Clock, stallEnd: Deadline.After(TimeSpan.FromSeconds(2), site.Clock));
-            var old = new Request(Deadline.After(TimeSpan.FromSeconds(1), site.Clock));
-            var young = new Request(Deadline.After(TimeSpan.FromSeconds(3), site.Clock));
-            using var leaving = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
+            var batcher = new StalledBatcher(cluster.Clock, stallEnd: Deadline.After(TimeSpan.FromSeconds(2), cluster.Clock));
+            var old = new Request(Deadline.After(TimeSpan.FromSeconds(1), cluster.Clock));
+            var young = new Request(Deadline.After(TimeSpan.FromSeconds(3), cluster.Clock));
+            using var leaving = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), cluster.Clock);
             using (batcher.RequestExclusiveAccess())
             {
                 batcher.Add(old);

@@ -27,10 +27,10 @@ internal enum CallFate
 /// Simulates the HTTP layer between clients and instances: latency, lost requests and responses, client disconnects, timeouts, and failover
 /// to another instance if one is not listening.
 /// </summary>
-internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<ServiceInstance>> instances)
+internal sealed class Caller(Scheduler scheduler, Machine outside, Func<IReadOnlyList<ServiceInstance>> instances)
 {
     /// <summary>The request timeout, in addition to any wait that the request asks for.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan s_connectPause = TimeSpan.FromMilliseconds(50);
 
@@ -59,22 +59,22 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
     /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
     /// <param name="repeats">True for a retry, which is not counted in <see cref="Operations"/>.</param>
     /// <param name="hangUp">Disconnects the client.</param>
-    internal async Task<Answer<T>> AskAsync<T>(
+    internal async Task<Response<T>> AskAsync<T>(
         int number,
-        Func<Coordination, CancellationToken, Task<Answer<T>>> call,
+        Func<Coordination, CancellationToken, Task<Response<T>>> call,
         TimeSpan wait = default,
         bool repeats = false,
         CancellationToken hangUp = default
     )
     {
         Operations += repeats ? 0 : 1;
-        long patience = agenda.Now + (wait + s_patience).Ticks;
-        while (!hangUp.IsCancellationRequested && agenda.Now < patience)
+        long patience = scheduler.Now + (wait + s_timeout).Ticks;
+        while (!hangUp.IsCancellationRequested && scheduler.Now < patience)
         {
             IReadOnlyList<ServiceInstance> all = instances();
             if (all[number++ % all.Count] is { IsListening: true, Machine.IsAlive: true } instance)
             {
-                return await SendAsync(instance, call, new TimeSpan(patience - agenda.Now), hangUp);
+                return await SendAsync(instance, call, new TimeSpan(patience - scheduler.Now), hangUp);
             }
 
             await Task.Delay(s_connectPause, outside.Clock, CancellationToken.None);
@@ -86,56 +86,56 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
     /// <summary>Adds a message to <see cref="Unexpected"/>.</summary>
     internal void Report(string sentence) => _unexpected.Add(sentence);
 
-    private async Task<Answer<T>> SendAsync<T>(
+    private async Task<Response<T>> SendAsync<T>(
         ServiceInstance instance,
-        Func<Coordination, CancellationToken, Task<Answer<T>>> call,
+        Func<Coordination, CancellationToken, Task<Response<T>>> call,
         TimeSpan patience,
         CancellationToken hangUp
     )
     {
-        var answer = new TaskCompletionSource<Answer<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var response = new TaskCompletionSource<Response<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
         var aborted = new CancellationTokenSource();
         CallFate fate = Fate();
         void Break()
         {
-            answer.TrySetResult(default);
-            agenda.After(Latency(), () => instance.Machine.Do(aborted.Cancel));
+            response.TrySetResult(default);
+            scheduler.After(Latency(), () => instance.Machine.Do(aborted.Cancel));
         }
 
         if (fate != CallFate.Lost)
         {
-            agenda.After(Latency(), () => instance.Machine.Do(() => _ = ServeAsync()));
+            scheduler.After(Latency(), () => instance.Machine.Do(() => _ = ServeAsync()));
         }
 
         if (fate is CallFate.Lost or CallFate.Broken)
         {
-            agenda.After(2 * Latency(), Break);
+            scheduler.After(2 * Latency(), Break);
         }
 
         async Task ServeAsync()
         {
             instance.Serving++;
-            Answer<T> given = await ExecuteAsync(() => call(instance.Coordination, aborted.Token), aborted.Token);
+            Response<T> given = await ExecuteAsync(() => call(instance.Coordination, aborted.Token), aborted.Token);
             instance.Serving--;
-            agenda.After(Latency(), () => answer.TrySetResult(fate == CallFate.Unanswered ? default : given));
+            scheduler.After(Latency(), () => response.TrySetResult(fate == CallFate.Unanswered ? default : given));
         }
 
-        instance.Machine.OnDeath(() => agenda.After(Latency(), () => answer.TrySetResult(default)));
-        agenda.After(patience, () =>
+        instance.Machine.OnDeath(() => scheduler.After(Latency(), () => response.TrySetResult(default)));
+        scheduler.After(patience, () =>
         {
-            if (!answer.Task.IsCompleted)
+            if (!response.Task.IsCompleted)
             {
                 Break();
             }
         });
         using (hangUp.Register(Break))
         {
-            return await answer.Task;
+            return await response.Task;
         }
     }
 
     /// <summary>Runs a handler and maps the recipes' exceptions to status codes, as the API does.</summary>
-    private async Task<Answer<T>> ExecuteAsync<T>(Func<Task<Answer<T>>> call, CancellationToken aborted)
+    private async Task<Response<T>> ExecuteAsync<T>(Func<Task<Response<T>>> call, CancellationToken aborted)
     {
         try
         {
@@ -143,23 +143,23 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
         }
         catch (Exception e) when (e is StoreUnavailableException or DrainingException)
         {
-            return new Answer<T>(Answer<T>.Unavailable);
+            return new Response<T>(Response<T>.Unavailable);
         }
         catch (OutcomeUnknownException)
         {
-            return new Answer<T>(Answer<T>.Unknown);
+            return new Response<T>(Response<T>.Unknown);
         }
         catch (LeaseEndedException)
         {
-            return new Answer<T>(Answer<T>.Ended);
+            return new Response<T>(Response<T>.Ended);
         }
         catch (TooManyWaitersException)
         {
-            return new Answer<T>(Answer<T>.TooMany);
+            return new Response<T>(Response<T>.TooMany);
         }
         catch (IdempotencyInProgressException)
         {
-            return new Answer<T>(Answer<T>.InProgress);
+            return new Response<T>(Response<T>.InProgress);
         }
         catch (OperationCanceledException) when (aborted.IsCancellationRequested)
         {
@@ -168,7 +168,7 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
         catch (Exception e)
         {
             Report(e.ToString());
-            return new Answer<T>(Answer<T>.InternalError);
+            return new Response<T>(Response<T>.InternalError);
         }
     }
 }

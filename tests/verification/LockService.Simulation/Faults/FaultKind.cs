@@ -7,13 +7,13 @@ internal enum FaultKind
     RequestLost,
 
     /// <summary>A ZooKeeper connection breaks. The requests in transit arrive, but their replies are lost.</summary>
-    AnswerLost,
+    ResponseLost,
 
     /// <summary>Traffic from an instance to ZooKeeper is delayed, possibly until after the client has abandoned the connection.</summary>
     RequestsHeld,
 
     /// <summary>Traffic from ZooKeeper to an instance is delayed.</summary>
-    AnswersHeld,
+    ResponsesHeld,
 
     /// <summary>Traffic in both directions is delayed.</summary>
     Silence,

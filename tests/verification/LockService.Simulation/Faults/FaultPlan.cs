@@ -53,7 +53,7 @@ internal sealed class FaultPlan
 
     internal FaultTimes Times { get; } = new();
 
-    private TimeSpan Now => new(_cluster.Agenda.Now);
+    private TimeSpan Now => new(_cluster.Scheduler.Now);
 
     /// <summary>Stops injecting faults. Active faults end on their own by <see cref="FaultTimes.Settled"/>.</summary>
     internal void End() => _isOver = true;
@@ -72,7 +72,7 @@ internal sealed class FaultPlan
         {
             // This callback runs inside the instance's send call, which must finish first. Schedule the fault as a separate event at the
             // same virtual time, so that it still strikes before the data arrives.
-            _cluster.Agenda.At(_cluster.Agenda.Now, () => Strike(kind, session));
+            _cluster.Scheduler.At(_cluster.Scheduler.Now, () => Strike(kind, session));
         }
         else
         {
@@ -106,13 +106,13 @@ internal sealed class FaultPlan
         ServiceInstance instance = _cluster.Instances[place];
         switch (kind)
         {
-            case FaultKind.RequestLost or FaultKind.AnswerLost:
+            case FaultKind.RequestLost or FaultKind.ResponseLost:
                 Note(kind, place, TimeSpan.Zero);
                 connection.Break(loses: kind == FaultKind.RequestLost);
                 break;
-            case FaultKind.RequestsHeld or FaultKind.AnswersHeld or FaultKind.Silence:
+            case FaultKind.RequestsHeld or FaultKind.ResponsesHeld or FaultKind.Silence:
                 Note(kind, place, time);
-                if (kind != FaultKind.AnswersHeld)
+                if (kind != FaultKind.ResponsesHeld)
                 {
                     connection.ToServer.Hold(time);
                 }
@@ -126,19 +126,19 @@ internal sealed class FaultPlan
             case FaultKind.Freeze when instance.Machine.IsRunning:
                 Note(kind, place, time);
                 instance.Machine.Pause();
-                _cluster.Agenda.After(time, instance.Machine.Resume);
+                _cluster.Scheduler.After(time, instance.Machine.Resume);
                 break;
             case FaultKind.Kill when instance.Machine.IsAlive:
                 // Record the fault as lasting one session timeout longer. Other instances drop the killed instance's waiters, and take over
                 // the expiry of its leases, only after its ZooKeeper session has expired.
                 Note(kind, place, time + _cluster.Options.SessionTimeout);
                 instance.Machine.Kill();
-                _cluster.Agenda.After(time, () => _cluster.Start(place));
+                _cluster.Scheduler.After(time, () => _cluster.Start(place));
                 break;
             case FaultKind.ShutDown when instance is { Machine.IsAlive: true, IsShuttingDown: false }:
                 Note(kind, place, time + TimeSpan.FromSeconds(10));
                 _ = ShutDownAsync(instance);
-                _cluster.Agenda.After(time, () => _cluster.Start(place));
+                _cluster.Scheduler.After(time, () => _cluster.Start(place));
                 break;
             case FaultKind.Expiry:
                 Note(kind, place, TimeSpan.Zero);
@@ -151,18 +151,18 @@ internal sealed class FaultPlan
             case FaultKind.SlowDisk:
                 Note(kind, place, time);
                 _cluster.SlowDisk = TimeSpan.FromMilliseconds(_random.Next(1, 1_000));
-                _cluster.Agenda.After(time, () => _cluster.SlowDisk = TimeSpan.Zero);
+                _cluster.Scheduler.After(time, () => _cluster.SlowDisk = TimeSpan.Zero);
                 break;
             case FaultKind.SlowFollower:
                 var behind = TimeSpan.FromMilliseconds(_random.Next(1, 3_000));
                 Note(kind, place, time + behind);
                 _cluster.SlowFollower = behind;
-                _cluster.Agenda.After(time, () => _cluster.SlowFollower = TimeSpan.Zero);
+                _cluster.Scheduler.After(time, () => _cluster.SlowFollower = TimeSpan.Zero);
                 break;
             case FaultKind.SlowNetwork:
                 Note(kind, place, time);
                 _cluster.SlowNetwork = TimeSpan.FromMilliseconds(_random.Next(1, 500));
-                _cluster.Agenda.After(time, () => _cluster.SlowNetwork = TimeSpan.Zero);
+                _cluster.Scheduler.After(time, () => _cluster.SlowNetwork = TimeSpan.Zero);
                 break;
         }
     }
@@ -171,7 +171,7 @@ internal sealed class FaultPlan
     {
         TimeSpan time = TimeSpan.FromMilliseconds(_random.Next(1, 3_000));
         Note(FaultKind.ServerDies, -1, time, what);
-        _cluster.Agenda.After(time, _cluster.Server.Start);
+        _cluster.Scheduler.After(time, _cluster.Server.Start);
     }
 
     private async Task ShutDownAsync(ServiceInstance instance)

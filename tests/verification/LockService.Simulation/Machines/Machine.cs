@@ -6,23 +6,23 @@ namespace LockService.Simulation.Machines;
 /// </summary>
 internal sealed class Machine
 {
-    private readonly Agenda _agenda;
+    private readonly Scheduler _scheduler;
     private readonly Random _random;
     private readonly double _rate;
     private readonly long _offset;
     private readonly List<Action> _deferred = [];
     private readonly List<Action> _onDeath = [];
 
-    /// <param name="agenda">The scheduler.</param>
+    /// <param name="scheduler">The scheduler.</param>
     /// <param name="random">Shuffles the events deferred by a pause.</param>
     /// <param name="rate">The speed of its clock, where 1 is exact.</param>
-    internal Machine(Agenda agenda, Random random, double rate = 1)
+    internal Machine(Scheduler scheduler, Random random, double rate = 1)
     {
-        _agenda = agenda;
+        _scheduler = scheduler;
         _random = random;
         _rate = rate;
         // Start the clock at one hour, because some code uses a timestamp of 0 to mean "never".
-        _offset = TimeSpan.TicksPerHour - (long)(agenda.Now * rate);
+        _offset = TimeSpan.TicksPerHour - (long)(scheduler.Now * rate);
         Clock = new VirtualClock(this);
     }
 
@@ -35,10 +35,11 @@ internal sealed class Machine
     internal bool IsRunning => IsAlive && !IsPaused;
 
     /// <summary>The machine's monotonic time, in ticks.</summary>
-    internal long LocalNow => _offset + (long)(_agenda.Now * _rate);
+    internal long LocalNow => _offset + (long)(_scheduler.Now * _rate);
 
     /// <summary>Schedules a step after a delay on this machine's clock.</summary>
-    internal void After(TimeSpan time, Action step) => _agenda.At(_agenda.Now + (long)Math.Ceiling(time.Ticks / _rate), () => Do(step));
+    internal void After(TimeSpan time, Action step) =>
+        _scheduler.At(_scheduler.Now + (long)Math.Ceiling(time.Ticks / _rate), () => Do(step));
 
     /// <summary>Runs a step now, defers it if the machine is paused, or drops it if the machine is dead.</summary>
     internal void Do(Action step)
@@ -63,7 +64,7 @@ internal sealed class Machine
         _random.Shuffle(missed);
         foreach (Action step in missed)
         {
-            _agenda.At(_agenda.Now, () => Do(step));
+            _scheduler.At(_scheduler.Now, () => Do(step));
         }
     }
 

@@ -5,7 +5,7 @@ namespace LockService.Simulation.Network;
 /// <summary>A simulated TCP connection from a ZooKeeper session to the server.</summary>
 internal sealed class Connection
 {
-    private readonly Agenda _agenda;
+    private readonly Scheduler _scheduler;
     private readonly SimulatedServer _server;
     private readonly Machine _client;
     private readonly Func<TimeSpan> _latency;
@@ -13,16 +13,16 @@ internal sealed class Connection
     private readonly Queue<byte[]?> _received = new();
     private ServedClient? _accepted;
 
-    /// <param name="agenda">The scheduler.</param>
+    /// <param name="scheduler">The scheduler.</param>
     /// <param name="server">The server.</param>
     /// <param name="client">The machine on which the session runs.</param>
     /// <param name="latency">Returns the latency of the next send.</param>
     /// <param name="arrived">Receives each frame for the client, and null when the connection closes.</param>
-    internal Connection(Agenda agenda, SimulatedServer server, Machine client, Func<TimeSpan> latency, Action<byte[]?> arrived)
+    internal Connection(Scheduler scheduler, SimulatedServer server, Machine client, Func<TimeSpan> latency, Action<byte[]?> arrived)
     {
-        (_agenda, _server, _client, _latency, _arrived) = (agenda, server, client, latency, arrived);
-        ToServer = new Pipe(agenda, latency, Reach);
-        ToClient = new Pipe(agenda, latency, Return);
+        (_scheduler, _server, _client, _latency, _arrived) = (scheduler, server, client, latency, arrived);
+        ToServer = new Pipe(scheduler, latency, Reach);
+        ToClient = new Pipe(scheduler, latency, Return);
         client.OnDeath(Die);
     }
 
@@ -58,8 +58,8 @@ internal sealed class Connection
         }
 
         ToClient.Cut();
-        _agenda.After(_latency(), () => _accepted?.Close());
-        _agenda.After(_latency(), () => Receive(null));
+        _scheduler.After(_latency(), () => _accepted?.Close());
+        _scheduler.After(_latency(), () => Receive(null));
     }
 
     /// <summary>Closes the connection because the client's process was killed.</summary>

@@ -11,27 +11,27 @@ namespace LockService.Simulation.Network;
 /// </summary>
 internal sealed class LaggingFollower
 {
-    private readonly Agenda _agenda;
+    private readonly Scheduler _scheduler;
     private readonly ServerCore _core;
     private readonly LeadersClock _clock;
     private readonly Func<TimeSpan> _lag;
     private readonly Queue<Change> _changes = new();
     private long _lastAt;
 
-    /// <param name="agenda">The scheduler.</param>
+    /// <param name="scheduler">The scheduler.</param>
     /// <param name="options">The leader's settings.</param>
     /// <param name="disk">A copy of the leader's disk at start-up.</param>
     /// <param name="clock">The leader's clock.</param>
     /// <param name="lag">Returns the replication delay of the next batch.</param>
     internal LaggingFollower(
-        Agenda agenda,
+        Scheduler scheduler,
         EmbeddedStoreOptions options,
         SortedDictionary<long, byte[]> disk,
         TimeProvider clock,
         Func<TimeSpan> lag
     )
     {
-        (_agenda, _clock, _lag) = (agenda, new LeadersClock(clock), lag);
+        (_scheduler, _clock, _lag) = (scheduler, new LeadersClock(clock), lag);
         _core = new ServerCore(options, _clock, new MemoryStore(disk), Outbox);
         new Witness().Follow(_core, Outbox);
         _core.Flush();
@@ -45,16 +45,16 @@ internal sealed class LaggingFollower
     /// <summary>Schedules changes that the leader has committed.</summary>
     internal void Add(IEnumerable<Change> committed)
     {
-        _lastAt = Math.Max(_lastAt, _agenda.Now + _lag().Ticks);
+        _lastAt = Math.Max(_lastAt, _scheduler.Now + _lag().Ticks);
         foreach (Change change in committed)
         {
             _changes.Enqueue(change);
-            _agenda.At(_lastAt, Apply);
+            _scheduler.At(_lastAt, Apply);
         }
     }
 
     /// <summary>Serves the client's queued reads, up to the first request that must wait for the leader.</summary>
-    internal void Answer(ServedClient client)
+    internal void Response(ServedClient client)
     {
         while (client.Waiting.TryPeek(out (byte[] Frame, bool IsOrdered) next) && !next.IsOrdered)
         {
@@ -91,7 +91,7 @@ internal sealed class LaggingFollower
             throw new InvalidOperationException($"The follower is at {_core.Zxid}, where the leader was at {zxid}.");
         }
 
-        Answer(client);
+        Response(client);
     }
 
     /// <summary>

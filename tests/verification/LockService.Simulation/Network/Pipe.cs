@@ -4,10 +4,10 @@ using LockService.Simulation.Machines;
 namespace LockService.Simulation.Network;
 
 /// <summary>One direction of a simulated connection. Frames can be delayed or cut off, but are never reordered.</summary>
-/// <param name="agenda">The scheduler.</param>
+/// <param name="scheduler">The scheduler.</param>
 /// <param name="latency">Returns the latency of the next send.</param>
 /// <param name="arrive">Receives each frame without its length prefix, and null when the connection closes.</param>
-internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?> arrive)
+internal sealed class Pipe(Scheduler scheduler, Func<TimeSpan> latency, Action<byte[]?> arrive)
 {
     private readonly Queue<(long At, byte[]? Frame)> _inTransit = new();
     private long _lastAt;
@@ -19,7 +19,7 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
     /// <summary>Sends one or more length-prefixed frames.</summary>
     internal void Send(ReadOnlySpan<byte> frames)
     {
-        _lastAt = Math.Max(_lastAt, agenda.Now + latency().Ticks);
+        _lastAt = Math.Max(_lastAt, scheduler.Now + latency().Ticks);
         while (!frames.IsEmpty)
         {
             int length = BinaryPrimitives.ReadInt32BigEndian(frames);
@@ -32,7 +32,7 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
     internal void End() => Add(null);
 
     /// <summary>Delays all delivery for the given time.</summary>
-    internal void Hold(TimeSpan time) => _heldUntil = Math.Max(_heldUntil, agenda.Now + time.Ticks);
+    internal void Hold(TimeSpan time) => _heldUntil = Math.Max(_heldUntil, scheduler.Now + time.Ticks);
 
     /// <summary>Drops all frames in transit and all future ones.</summary>
     internal void Cut()
@@ -48,7 +48,7 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
             _inTransit.Enqueue((_lastAt, frame));
             if (_inTransit.Count == 1)
             {
-                agenda.At(Math.Max(_lastAt, _heldUntil), Deliver);
+                scheduler.At(Math.Max(_lastAt, _heldUntil), Deliver);
             }
         }
     }
@@ -60,16 +60,16 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
             return;
         }
 
-        if (_heldUntil > agenda.Now)
+        if (_heldUntil > scheduler.Now)
         {
-            agenda.At(_heldUntil, Deliver);
+            scheduler.At(_heldUntil, Deliver);
             return;
         }
 
         byte[]? frame = _inTransit.Dequeue().Frame;
         if (_inTransit.TryPeek(out (long At, byte[]? Frame) next))
         {
-            agenda.At(Math.Max(next.At, _heldUntil), Deliver);
+            scheduler.At(Math.Max(next.At, _heldUntil), Deliver);
         }
 
         arrive(frame);

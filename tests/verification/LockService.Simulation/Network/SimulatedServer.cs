@@ -19,7 +19,7 @@ internal sealed class SimulatedServer
     /// <summary>The latency from the follower to the leader.</summary>
     private static readonly TimeSpan s_hop = TimeSpan.FromMilliseconds(0.3);
 
-    private readonly Agenda _agenda;
+    private readonly Scheduler _scheduler;
     private readonly Random _random;
     private readonly Machine _machine;
     private readonly EmbeddedStoreOptions _options;
@@ -48,16 +48,16 @@ internal sealed class SimulatedServer
     private bool _isWitnessed;
     private long _sweptAt;
 
-    /// <param name="agenda">The scheduler.</param>
+    /// <param name="scheduler">The scheduler.</param>
     /// <param name="random">Decides which clients connect to the follower.</param>
     /// <param name="options">The embedded store's settings.</param>
     /// <param name="lag">Returns the follower's replication delay. Pass null to run without a follower.</param>
     /// <param name="isWitnessed">False to leave the <see cref="Witness"/> empty until <see cref="StartWitness"/>.</param>
-    internal SimulatedServer(Agenda agenda, Random random, EmbeddedStoreOptions options, Func<TimeSpan>? lag, bool isWitnessed = true)
+    internal SimulatedServer(Scheduler scheduler, Random random, EmbeddedStoreOptions options, Func<TimeSpan>? lag, bool isWitnessed = true)
     {
-        (_agenda, _random, _options, _lag) = (agenda, random, options, lag);
+        (_scheduler, _random, _options, _lag) = (scheduler, random, options, lag);
         _isWitnessed = isWitnessed;
-        _machine = new Machine(agenda, random);
+        _machine = new Machine(scheduler, random);
         // Initialize the disk once, so that the leader and the follower start from the same state.
         _ = new ServerCore(options, _machine.Clock, Disk, new Outbox());
         Start();
@@ -90,10 +90,10 @@ internal sealed class SimulatedServer
     internal void Start()
     {
         _outbox = new Outbox();
-        _follower = _lag is null ? null : new LaggingFollower(_agenda, _options, new(_disk), _machine.Clock, _lag);
+        _follower = _lag is null ? null : new LaggingFollower(_scheduler, _options, new(_disk), _machine.Clock, _lag);
         _core = new ServerCore(_options, _machine.Clock, Disk, _outbox);
         _isFlushing = false;
-        _sweptAt = _agenda.Now;
+        _sweptAt = _scheduler.Now;
         if (_isWitnessed)
         {
             StartWitness();
@@ -101,7 +101,7 @@ internal sealed class SimulatedServer
 
         foreach (SessionIdentity session in _sessions.Values.Select(entry => entry.Session).Concat(_ending).ToArray())
         {
-            _sessions[session.Id] = (session, _agenda.Now);
+            _sessions[session.Id] = (session, _scheduler.Now);
         }
 
         _ending.Clear();
@@ -151,7 +151,7 @@ internal sealed class SimulatedServer
 
         if (client.AtLeader.Identity is { Id: not 0 } session)
         {
-            _sessions[session.Id] = (session, _agenda.Now);
+            _sessions[session.Id] = (session, _scheduler.Now);
         }
 
         if (!client.IsBehind)
@@ -165,7 +165,7 @@ internal sealed class SimulatedServer
         if (isOrdered)
         {
             int incarnation = _incarnation;
-            _agenda.After(s_hop, () =>
+            _scheduler.After(s_hop, () =>
             {
                 if (incarnation == _incarnation)
                 {
@@ -175,7 +175,7 @@ internal sealed class SimulatedServer
         }
         else
         {
-            _follower!.Answer(client);
+            _follower!.Response(client);
         }
     }
 
@@ -245,7 +245,7 @@ internal sealed class SimulatedServer
             _outbox,
             _follower?.Outbox,
             false,
-            new Pipe(_agenda, () => TimeSpan.Zero, static _ => { }),
+            new Pipe(_scheduler, () => TimeSpan.Zero, static _ => { }),
             static _ => { }
         );
         Array.ForEach(frames, frame => Execute(client, frame));
@@ -270,7 +270,7 @@ internal sealed class SimulatedServer
         {
             _isFlushing = true;
             int incarnation = _incarnation;
-            _agenda.After(DiskTime(), () => Flush(incarnation));
+            _scheduler.After(DiskTime(), () => Flush(incarnation));
         }
     }
 
@@ -323,7 +323,7 @@ internal sealed class SimulatedServer
     {
         foreach ((long id, (SessionIdentity session, long heardAt)) in _sessions.ToArray())
         {
-            if (_agenda.Now - heardAt > session.Timeout.Ticks)
+            if (_scheduler.Now - heardAt > session.Timeout.Ticks)
             {
                 _sessions.Remove(id);
                 _ending.Add(session);
@@ -331,12 +331,12 @@ internal sealed class SimulatedServer
             }
         }
 
-        if (_agenda.Now - _sweptAt < _options.SweepInterval.Ticks)
+        if (_scheduler.Now - _sweptAt < _options.SweepInterval.Ticks)
         {
             return;
         }
 
-        _sweptAt = _agenda.Now;
+        _sweptAt = _scheduler.Now;
         var tree = new DataTree();
         Disk.Load(tree, out _, out _);
         using var writer = new JuteWriter();

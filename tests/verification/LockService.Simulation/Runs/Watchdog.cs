@@ -9,7 +9,7 @@ internal sealed class Watchdog
     /// <summary>
     /// The real-time limit for one simulated run. A run normally takes about 0.1 s; the rest is slack for a busy machine.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly object _gate = new();
     private int _seed;
@@ -30,7 +30,7 @@ internal sealed class Watchdog
     {
         lock (_gate)
         {
-            while (Monitor.Wait(_gate, s_patience)) { }
+            while (Monitor.Wait(_gate, s_timeout)) { }
 
             Console.WriteLine($"seed {_seed}: endless loop without virtual time passing.");
             Environment.Exit(1);

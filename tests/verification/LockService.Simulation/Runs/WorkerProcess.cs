@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace LockService.Simulation.Runs;
 
-/// <summary>Starts this program with a single thread-pool thread, which <see cref="Machines.Agenda"/> needs to be deterministic.</summary>
+/// <summary>Starts this program with a single thread-pool thread, which <see cref="Machines.Scheduler"/> needs to be deterministic.</summary>
 internal static class WorkerProcess
 {
     /// <summary>Returns the start settings for a worker, with its standard output redirected.</summary>

@@ -29,7 +29,7 @@ internal static class Scenario
     /// The test body, as a lambda. Its captured variables are copied as JSON, so they must be serializable, like a theory's parameters.
     /// </param>
     /// <exception cref="XunitException">The test failed. The message ends with the command that debugs it.</exception>
-    internal static async Task RunAsync(Func<VirtualSite, Task> scenario)
+    internal static async Task RunAsync(Func<VirtualCluster, Task> scenario)
     {
         string failure = await (ScenarioDebugger.IsRunning ? ScenarioRunner.RunAsync(scenario) : RunInWorkerAsync(scenario));
         if (failure.Length == 0)
@@ -46,7 +46,7 @@ internal static class Scenario
     }
 
     /// <returns>The failure message, which is empty if the scenario passed.</returns>
-    private static async Task<string> RunInWorkerAsync(Func<VirtualSite, Task> scenario)
+    private static async Task<string> RunInWorkerAsync(Func<VirtualCluster, Task> scenario)
     {
         string script = JsonSerializer.Serialize(Script.Of(scenario));
         await s_freeCores.WaitAsync();
@@ -55,8 +55,7 @@ internal static class Scenario
         {
             worker = s_idleWorkers.TryPop(out Process? idle) ? idle : StartWorker(scenario.Method.Module.Assembly);
             await worker.StandardInput.WriteLineAsync(script);
-            string result =
-                await worker.StandardOutput.ReadLineAsync().WaitAsync(s_timeout, TimeProvider.System)
+            string result = await worker.StandardOutput.ReadLineAsync().WaitAsync(s_timeout, TimeProvider.System)
                 ?? throw new IOException("The worker process has exited.");
             string failure = JsonSerializer.Deserialize<string>(result)!;
             s_idleWorkers.Push(worker);

@@ -91,6 +91,11 @@ internal static class ScenarioDebugger
             rows.AddRange((await data.GetData(test, new DisposalTracker())).Select(row => row.GetData()));
         }
 
-        return rows.Count > 0 ? rows : [[]];
+        return rows.Count > 0
+            ? rows
+            :
+            [
+                [],
+            ];
     }
 }

@@ -32,20 +32,20 @@ internal static class ScenarioRunner
 
     /// <summary>Runs a scenario in this process.</summary>
     /// <returns>The failure message, which is empty if the scenario passed.</returns>
-    internal static async Task<string> RunAsync(Func<VirtualSite, Task> scenario, TextWriter? journal = null)
+    internal static async Task<string> RunAsync(Func<VirtualCluster, Task> scenario, TextWriter? journal = null)
     {
         // Move to the only thread-pool thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var site = new VirtualSite(journal);
-        Eventually.Clock = site.Clock;
+        var cluster = new VirtualCluster(journal);
+        Eventually.Clock = cluster.Clock;
         try
         {
-            await site.RunAsync(scenario);
+            await cluster.RunAsync(scenario);
             return "";
         }
         catch (Exception e)
         {
-            return string.Create(CultureInfo.InvariantCulture, $"After {site.Now.TotalSeconds:F3} s of virtual time: {e}");
+            return string.Create(CultureInfo.InvariantCulture, $"After {cluster.Now.TotalSeconds:F3} s of virtual time: {e}");
         }
     }
 

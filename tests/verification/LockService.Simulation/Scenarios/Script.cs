@@ -14,17 +14,17 @@ internal sealed record Script(string Type, string Method, JsonElement Variables)
     /// <summary>The name of the enclosing test, which the compiler puts in angle brackets at the start of the lambda's name.</summary>
     internal string Test => Method[1..Method.IndexOf('>', StringComparison.Ordinal)];
 
-    internal static Script Of(Func<VirtualSite, Task> scenario)
+    internal static Script Of(Func<VirtualCluster, Task> scenario)
     {
         Type type = scenario.Target!.GetType();
         return new Script(type.FullName!, scenario.Method.Name, JsonSerializer.SerializeToElement(scenario.Target, type, s_fields));
     }
 
     /// <summary>Recreates the lambda from the given test assembly.</summary>
-    internal Func<VirtualSite, Task> In(Assembly tests)
+    internal Func<VirtualCluster, Task> In(Assembly tests)
     {
         Type type = tests.GetType(Type, throwOnError: true)!;
         return type.GetMethod(Method, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)!
-            .CreateDelegate<Func<VirtualSite, Task>>(Variables.Deserialize(type, s_fields));
+            .CreateDelegate<Func<VirtualCluster, Task>>(Variables.Deserialize(type, s_fields));
     }
 }

@@ -8,7 +8,7 @@ namespace LockService.Simulation.Scenarios;
 /// The simulated network between instances and ZooKeeper, for a test in virtual time (see <see cref="Scenario"/>). It offers the same
 /// faults as <see cref="ZooKeeperProxy"/>. The difference is that a lasting fault, such as a stall, is given a duration and ends by itself.
 /// </summary>
-internal sealed class VirtualNetwork(Agenda agenda)
+internal sealed class VirtualNetwork(Scheduler scheduler)
 {
     /// <summary>
     /// How long after a request reaches the server <see cref="ResetInMidReply"/> breaks the connection. With the default latencies, the
@@ -47,7 +47,7 @@ internal sealed class VirtualNetwork(Agenda agenda)
 
     /// <summary>Breaks the connection while the reply to the next matching request is in transit.</summary>
     internal void ResetInMidReply(RequestKind kind) =>
-        _next = (kind, connection => agenda.After(s_answered, () => connection.Break(loses: false)));
+        _next = (kind, connection => scheduler.After(s_answered, () => connection.Break(loses: false)));
 
     /// <summary>
     /// Arms <see cref="DropNextReply"/>, <see cref="CutBeforeForwarding"/> or <see cref="ResetInMidReply"/> by name, for use in theories.
@@ -74,12 +74,12 @@ internal sealed class VirtualNetwork(Agenda agenda)
     }
 
     /// <summary>Rejects new connections for the given time.</summary>
-    internal void Refuse(TimeSpan time) => _refusedUntil = agenda.Now + time.Ticks;
+    internal void Refuse(TimeSpan time) => _refusedUntil = scheduler.Now + time.Ticks;
 
     /// <summary>Delays all traffic for the given time, including on new connections. Nothing is lost.</summary>
     internal void Stall(TimeSpan time, ProxyDirections directions = ProxyDirections.Both)
     {
-        _stalledUntil = (agenda.Now + time.Ticks, directions);
+        _stalledUntil = (scheduler.Now + time.Ticks, directions);
         _connections.ForEach(HoldUp);
     }
 
@@ -98,7 +98,7 @@ internal sealed class VirtualNetwork(Agenda agenda)
     )
     {
         Connection? connection = null;
-        connection = new Connection(agenda, server, client, () => Latency, arrived)
+        connection = new Connection(scheduler, server, client, () => Latency, arrived)
         {
             Asked = frame =>
             {
@@ -114,7 +114,7 @@ internal sealed class VirtualNetwork(Agenda agenda)
                 answered(frame);
             },
         };
-        if (agenda.Now < _refusedUntil)
+        if (scheduler.Now < _refusedUntil)
         {
             connection.Break(loses: true);
             return connection;
@@ -137,7 +137,7 @@ internal sealed class VirtualNetwork(Agenda agenda)
 
     private void HoldUp(Connection connection)
     {
-        var time = new TimeSpan(Math.Max(_stalledUntil.Time - agenda.Now, 0));
+        var time = new TimeSpan(Math.Max(_stalledUntil.Time - scheduler.Now, 0));
         if (_stalledUntil.Directions.HasFlag(ProxyDirections.ToServer))
         {
             connection.ToServer.Hold(time);

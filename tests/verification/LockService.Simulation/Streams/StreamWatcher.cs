@@ -27,7 +27,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Longer than any lease or session lasts after the workload, and than the sweep that removes a dead participant.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
 
     private readonly CommandClient _client = new(cluster, "stream");
     private readonly View _view = [];
@@ -43,7 +43,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
             int connection = ++_connection;
             TimeSpan end = _client.Now + _client.Between(1, cluster.Random.Next(4) == 0 ? 60_000 : 2_000);
             _lastEventId = cluster.Random.Next(2) == 0 ? _lastEventId : null;
-            await _client.AskAsync(isKeyed: false, (service, _, aborted) => FollowAsync(service, connection, end, aborted), 2 * s_patience);
+            await _client.AskAsync(isKeyed: false, (service, _, aborted) => FollowAsync(service, connection, end, aborted), 2 * s_timeout);
             await _client.PauseAsync(0, 100);
         }
     }
@@ -52,7 +52,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
     {
         // Stay connected from now on, because a new snapshot would repair a wrong view.
         _isConcluding = true;
-        TimeSpan limit = _client.Now + s_patience;
+        TimeSpan limit = _client.Now + s_timeout;
         View read;
         do
         {
@@ -68,7 +68,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
         _isOver = true;
     }
 
-    private async Task<Answer<bool>> FollowAsync(Coordination service, int connection, TimeSpan end, CancellationToken aborted)
+    private async Task<Response<bool>> FollowAsync(Coordination service, int connection, TimeSpan end, CancellationToken aborted)
     {
         using Subscription<TEvent> stream = await kind.Listen(service, _lastEventId, aborted);
         while (!_isOver && connection == _connection && (_isConcluding || _client.Now < end))
@@ -88,7 +88,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
             }
         }
 
-        return new Answer<bool>(Answer<bool>.Ok);
+        return new Response<bool>(Response<bool>.Ok);
     }
 }
 

@@ -15,7 +15,7 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     private readonly Random _random = cluster.Random;
     private int _keys;
 
-    internal TimeSpan Now => new(cluster.Agenda.Now);
+    internal TimeSpan Now => new(cluster.Scheduler.Now);
 
     /// <summary>Sends a command.</summary>
     /// <param name="isKeyed">Whether to use an idempotency key and retry.</param>
@@ -26,9 +26,9 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     /// The last response. A rejection after an attempt with an unknown outcome is returned as unknown, because that attempt may still be
     /// applied.
     /// </returns>
-    internal async Task<Answer<T>> AskAsync<T>(
+    internal async Task<Response<T>> AskAsync<T>(
         bool isKeyed,
-        Func<Coordination, KeyedRequest?, CancellationToken, Task<Answer<T>>> call,
+        Func<Coordination, KeyedRequest?, CancellationToken, Task<Response<T>>> call,
         TimeSpan wait = default,
         CancellationToken hangUp = default
     )
@@ -36,18 +36,18 @@ internal sealed class CommandClient(Cluster cluster, string scope)
         string? key = isKeyed ? string.Create(CultureInfo.InvariantCulture, $"{scope}-{++_keys}") : null;
         int instance = _random.Next(cluster.Instances.Length);
         TimeSpan first = Now;
-        Answer<T> answer = await SendAsync(repeats: false);
-        bool wasOpen = answer.IsOpen;
-        while (isKeyed && answer.NeedsRepetition && !hangUp.IsCancellationRequested && Now - first < cluster.Retention / 2)
+        Response<T> response = await SendAsync(repeats: false);
+        bool wasOpen = response.IsOpen;
+        while (isKeyed && response.NeedsRepetition && !hangUp.IsCancellationRequested && Now - first < cluster.Retention / 2)
         {
             await PauseAsync(10, 200);
-            answer = await SendAsync(repeats: true);
-            wasOpen |= answer.IsOpen;
+            response = await SendAsync(repeats: true);
+            wasOpen |= response.IsOpen;
         }
 
-        return wasOpen && answer.Status != Answer<T>.Ok ? default : answer;
+        return wasOpen && response.Status != Response<T>.Ok ? default : response;
 
-        Task<Answer<T>> SendAsync(bool repeats) =>
+        Task<Response<T>> SendAsync(bool repeats) =>
             cluster.Caller.AskAsync(
                 instance++,
                 (service, aborted) => call(service, key is null ? null : Caller.Key(scope, key), aborted),
@@ -62,12 +62,12 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     {
         while (true)
         {
-            Answer<T> answer = await AskAsync(isKeyed: false, async (service, _, aborted) =>
-                new Answer<T>(Answer<T>.Ok, await call(service, aborted))
+            Response<T> response = await AskAsync(isKeyed: false, async (service, _, aborted) =>
+                new Response<T>(Response<T>.Ok, await call(service, aborted))
             );
-            if (answer.Status == Answer<T>.Ok)
+            if (response.Status == Response<T>.Ok)
             {
-                return answer.Value!;
+                return response.Value!;
             }
 
             await PauseAsync(50, 200);
@@ -78,7 +78,7 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     /// Returns a token source that simulates an impatient client. With probability 1/<paramref name="hungUpOneIn"/> it is cancelled after a
     /// random delay of up to <paramref name="mostMs"/> milliseconds. Otherwise it is never cancelled.
     /// </summary>
-    internal CancellationTokenSource Patience(int hungUpOneIn, int mostMs) =>
+    internal CancellationTokenSource RandomTimeout(int hungUpOneIn, int mostMs) =>
         _random.Next(hungUpOneIn) == 0
             ? new CancellationTokenSource(Between(0, mostMs), cluster.Outside.Clock)
             : new CancellationTokenSource();

@@ -19,7 +19,7 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     /// <summary>The shortest wait that timers support. The watcher stops reading a stream when less time than this remains.</summary>
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(1);
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, long> _present = [];
     private string? _lastEventId;
@@ -39,7 +39,7 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     /// <summary>Watches until it has seen the final state of every key, or until a timeout.</summary>
     internal async Task CatchUpAsync(IReadOnlyDictionary<string, long> last)
     {
-        TimeSpan limit = client.Now + s_patience;
+        TimeSpan limit = client.Now + s_timeout;
         while (client.Now < limit && last.Any(key => _present.GetValueOrDefault(key.Key, -1) != key.Value))
         {
             await WatchAsync();
@@ -52,30 +52,31 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     {
         long known = _present.GetValueOrDefault(key);
         TimeSpan wait = client.Between(1, 3_000);
-        Answer<long> answer = await client.AskAsync(
+        Response<long> response = await client.AskAsync(
             isKeyed: false,
             async (service, _, aborted) =>
-                new Answer<long>(
-                    Answer<bool>.Ok,
+                new Response<long>(
+                    Response<bool>.Ok,
                     (await service.Configuration.GetAsync(key, null, known == 0 ? null : [known], wait, aborted))?.State.Tag ?? 0
                 ),
             wait
         );
-        if (answer.Outcome == CallOutcome.Done)
+        if (response.Outcome == CallOutcome.Done)
         {
-            See(key, answer.Value);
+            See(key, response.Value);
         }
     }
 
     private async Task FollowAsync()
     {
         TimeSpan time = client.Between(1, LongestStreamMs);
-        Answer<IReadOnlyList<ConfigEvent>> answer = await client.AskAsync(
+        Response<IReadOnlyList<ConfigEvent>> response = await client.AskAsync(
             isKeyed: false,
-            async (service, _, aborted) => new Answer<IReadOnlyList<ConfigEvent>>(Answer<bool>.Ok, await ReadAsync(service, time, aborted)),
+            async (service, _, aborted) =>
+                new Response<IReadOnlyList<ConfigEvent>>(Response<bool>.Ok, await ReadAsync(service, time, aborted)),
             time
         );
-        foreach (ConfigEvent one in answer.Value ?? [])
+        foreach (ConfigEvent one in response.Value ?? [])
         {
             _lastEventId = one.Id;
             if (one.All is null)

@@ -94,22 +94,22 @@ internal sealed class ConfigWorkload : IWorkload
         bool polls = before is { Tag: > 0 } && _random.Next(3) == 0;
         TimeSpan wait = polls ? _client.Between(1, 1_000) : TimeSpan.Zero;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigValue?> answer = await _client.AskAsync(
+        Response<ConfigValue?> response = await _client.AskAsync(
             isKeyed: false,
             async (service, _, aborted) =>
-                new Answer<ConfigValue?>(
-                    Answer<bool>.Ok,
+                new Response<ConfigValue?>(
+                    Response<bool>.Ok,
                     await service.Configuration.GetAsync(key, null, polls ? [before!.Tag] : null, wait, aborted)
                 ),
             wait
         );
-        if (answer.Outcome != CallOutcome.Done)
+        if (response.Outcome != CallOutcome.Done)
         {
             return null;
         }
 
         string body =
-            answer.Value is not { } value ? ""
+            response.Value is not { } value ? ""
             : value.Body is { } bytes ? Encoding.ASCII.GetString(bytes.Span)
             : before!.Body;
         return Add(
@@ -121,8 +121,8 @@ internal sealed class ConfigWorkload : IWorkload
                 Completed = _client.Now,
                 Outcome = CallOutcome.Done,
                 Body = body,
-                Version = answer.Value?.State.Version ?? 0,
-                Tag = answer.Value?.State.Tag ?? 0,
+                Version = response.Value?.State.Version ?? 0,
+                Tag = response.Value?.State.Tag ?? 0,
             }
         );
     }
@@ -133,12 +133,12 @@ internal sealed class ConfigWorkload : IWorkload
         string body = string.Create(CultureInfo.InvariantCulture, $"body {++_bodies}");
         long wanted = call == ConfigCall.RollBack ? _random.NextInt64(1, before!.Version) : before?.Version ?? 0;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigState?> answer = await _client.AskAsync(isKeyed: _random.Next(3) == 0, async (service, request, aborted) =>
+        Response<ConfigState?> response = await _client.AskAsync(isKeyed: _random.Next(3) == 0, async (service, request, aborted) =>
         {
             if (call == ConfigCall.Remove)
             {
                 RemoveResult removed = await service.Configuration.RemoveAsync(key, StateCondition.None, request);
-                return new Answer<ConfigState?>(removed == RemoveResult.Removed ? Answer<bool>.Ok : Answer<bool>.Held);
+                return new Response<ConfigState?>(removed == RemoveResult.Removed ? Response<bool>.Ok : Response<bool>.Held);
             }
 
             StateCondition condition = call switch
@@ -158,9 +158,9 @@ internal sealed class ConfigWorkload : IWorkload
                         condition,
                         request
                     );
-            return new Answer<ConfigState?>(after is null ? Answer<bool>.Held : Answer<bool>.Ok, after);
+            return new Response<ConfigState?>(after is null ? Response<bool>.Held : Response<bool>.Ok, after);
         });
-        if (answer.Outcome == CallOutcome.Rejected && answer.Status != Answer<bool>.Held)
+        if (response.Outcome == CallOutcome.Rejected && response.Status != Response<bool>.Held)
         {
             return null;
         }
@@ -172,15 +172,15 @@ internal sealed class ConfigWorkload : IWorkload
                 Call = call,
                 Invoked = invoked,
                 Completed = _client.Now,
-                Outcome = answer.Outcome,
+                Outcome = response.Outcome,
                 Body = call is ConfigCall.Remove or ConfigCall.RollBack ? "" : body,
-                Version = answer.Value?.Version ?? 0,
-                Tag = answer.Value?.Tag ?? 0,
+                Version = response.Value?.Version ?? 0,
+                Tag = response.Value?.Tag ?? 0,
                 KnownVersion = call is ConfigCall.Replace or ConfigCall.RollBack ? wanted : 0,
                 KnownBody = call == ConfigCall.Replace ? before!.Body : "",
             }
         );
-        return answer.Value is not null && call != ConfigCall.RollBack ? told : null;
+        return response.Value is not null && call != ConfigCall.RollBack ? told : null;
     }
 
     private ConfigOperation Add(ConfigOperation operation)

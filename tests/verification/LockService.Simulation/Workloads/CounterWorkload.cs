@@ -72,8 +72,8 @@ internal sealed class CounterWorkload : IWorkload
     /// <summary>Increments the counter with a read followed by a conditional set. A set with a key is sent again after its success.</summary>
     private async Task CompareAndSetAsync(string name)
     {
-        Answer<CounterState?> read = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
-            new Answer<CounterState?>(Answer<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted))
+        Response<CounterState?> read = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+            new Response<CounterState?>(Response<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted))
         );
         if (read.Value is not { } before)
         {
@@ -82,20 +82,20 @@ internal sealed class CounterWorkload : IWorkload
 
         string? key = _random.Next(2) == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = _history.Now;
-        Answer<IncrementResult> answer = await SetAsync(repeats: false);
-        Record(name, invoked, [answer]);
+        Response<IncrementResult> response = await SetAsync(repeats: false);
+        Record(name, invoked, [response]);
 
         // The condition no longer holds for a duplicate, so only the idempotency record keeps it from being rejected.
-        if (key is not null && answer.Outcome == CallOutcome.Done)
+        if (key is not null && response.Outcome == CallOutcome.Done)
         {
-            Answer<IncrementResult> duplicate = await SetAsync(repeats: true);
-            if (duplicate.Status == Answer<IncrementResult>.Held && _history.Now - invoked < _cluster.Retention / 2)
+            Response<IncrementResult> duplicate = await SetAsync(repeats: true);
+            if (duplicate.Status == Response<IncrementResult>.Held && _history.Now - invoked < _cluster.Retention / 2)
             {
                 _cluster.Caller.Report($"The duplicate of {key} was rejected, although the request had been applied.");
             }
         }
 
-        Task<Answer<IncrementResult>> SetAsync(bool repeats) =>
+        Task<Response<IncrementResult>> SetAsync(bool repeats) =>
             _cluster.Caller.AskAsync(
                 _random.Next(_cluster.Instances.Length),
                 async (service, aborted) =>
@@ -103,11 +103,11 @@ internal sealed class CounterWorkload : IWorkload
                     var unchanged = new StateCondition(Versions: [before.Version]);
                     KeyedRequest? request = key is null ? null : Caller.Key("set", key);
                     return await service.Counters.SetAsync(name, before.Value + 1, unchanged, request, aborted) is { } after
-                        ? new Answer<IncrementResult>(
-                            Answer<IncrementResult>.Ok,
+                        ? new Response<IncrementResult>(
+                            Response<IncrementResult>.Ok,
                             new IncrementResult(after.Value, before.Value, InRange: true)
                         )
-                        : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
+                        : new Response<IncrementResult>(Response<IncrementResult>.Held);
                 },
                 repeats: repeats
             );
@@ -120,36 +120,36 @@ internal sealed class CounterWorkload : IWorkload
         TimeSpan invoked = _history.Now;
         Record(name, invoked, await Task.WhenAll(Enumerable.Range(0, copies).Select(copy => SettleAsync(instance + copy, copy))));
 
-        async Task<Answer<IncrementResult>> SettleAsync(int place, int copy)
+        async Task<Response<IncrementResult>> SettleAsync(int place, int copy)
         {
-            Answer<IncrementResult> answer = await AskAsync(place, name, key, repeats: copy > 0);
-            bool wasOpen = answer.IsOpen;
-            while (answer.NeedsRepetition)
+            Response<IncrementResult> response = await AskAsync(place, name, key, repeats: copy > 0);
+            bool wasOpen = response.IsOpen;
+            while (response.NeedsRepetition)
             {
                 if (_history.Now - invoked > _cluster.Retention / 2)
                 {
                     // Stop retrying before the idempotency record can expire. If an attempt had an unknown outcome, it may have taken
                     // effect, so return "no response" (default) instead of the last rejection.
-                    return wasOpen ? default : answer;
+                    return wasOpen ? default : response;
                 }
 
                 await PauseAsync(10, 200);
-                answer = await AskAsync(++place, name, key, repeats: true);
-                wasOpen |= answer.IsOpen;
+                response = await AskAsync(++place, name, key, repeats: true);
+                wasOpen |= response.IsOpen;
             }
 
-            return answer;
+            return response;
         }
     }
 
-    private Task<Answer<IncrementResult>> AskAsync(int instance, string name, string? key, bool repeats) =>
+    private Task<Response<IncrementResult>> AskAsync(int instance, string name, string? key, bool repeats) =>
         _cluster.Caller.AskAsync(
             instance,
             async (service, aborted) =>
             {
                 var options = new IncrementOptions { Key = key is null ? null : Caller.Key("increment", key) };
-                return new Answer<IncrementResult>(
-                    Answer<IncrementResult>.Ok,
+                return new Response<IncrementResult>(
+                    Response<IncrementResult>.Ok,
                     await service.Counters.IncrementAsync(name, options, aborted)
                 );
             },
@@ -160,14 +160,14 @@ internal sealed class CounterWorkload : IWorkload
     private async Task<long?> ReadAsync(string name)
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
-            new Answer<long>(
+        Response<long> response = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+            new Response<long>(
                 // A missing counter counts as 0.
-                Answer<long>.Ok,
+                Response<long>.Ok,
                 (await service.Counters.GetAsync(name, aborted))?.Value ?? 0
             )
         );
-        if (answer.Outcome != CallOutcome.Done)
+        if (response.Outcome != CallOutcome.Done)
         {
             return null;
         }
@@ -180,15 +180,15 @@ internal sealed class CounterWorkload : IWorkload
                 Invoked = invoked,
                 Completed = _history.Now,
                 Outcome = CallOutcome.Done,
-                Values = [answer.Value],
+                Values = [response.Value],
             }
         );
-        return answer.Value;
+        return response.Value;
     }
 
-    private void Record(string name, TimeSpan invoked, Answer<IncrementResult>[] answers)
+    private void Record(string name, TimeSpan invoked, Response<IncrementResult>[] responses)
     {
-        long[] values = [.. answers.Where(answer => answer.Outcome == CallOutcome.Done).Select(answer => answer.Value.Value)];
+        long[] values = [.. responses.Where(response => response.Outcome == CallOutcome.Done).Select(response => response.Value.Value)];
         Add(
             new CounterOperation
             {
@@ -197,7 +197,7 @@ internal sealed class CounterWorkload : IWorkload
                 Completed = _history.Now,
                 Outcome =
                     values.Length > 0 ? CallOutcome.Done
-                    : answers.All(answer => answer.Outcome == CallOutcome.Rejected) ? CallOutcome.Rejected
+                    : responses.All(response => response.Outcome == CallOutcome.Rejected) ? CallOutcome.Rejected
                     : CallOutcome.Unknown,
                 Values = values,
             }

@@ -51,10 +51,10 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
         long id = ++_ids;
         bool lists = _random.Next(3) == 0;
         TimeSpan invoked = _client.Now;
-        Answer<long?> answer = await _client.AskAsync(isKeyed: ttl is not null && _random.Next(2) == 0, async (service, key, aborted) =>
-            new Answer<long?>(Answer<long?>.Ok, await SendAsync(service.Counters, key, aborted))
+        Response<long?> response = await _client.AskAsync(isKeyed: ttl is not null && _random.Next(2) == 0, async (service, key, aborted) =>
+            new Response<long?>(Response<long?>.Ok, await SendAsync(service.Counters, key, aborted))
         );
-        _calls.Add(new ExpiringCounterCall(id, ttl, invoked, _client.Now, answer.Outcome, answer.Value));
+        _calls.Add(new ExpiringCounterCall(id, ttl, invoked, _client.Now, response.Outcome, response.Value));
         cluster.Tell("client", _calls[^1].ToString());
 
         async Task<long?> SendAsync(CounterRecipe counters, KeyedRequest? key, CancellationToken aborted)
@@ -76,9 +76,9 @@ internal sealed class ExpiringCounterWorkload(Cluster cluster) : IWorkload
         }
     }
 
-    private Task<Answer<bool>> ReclaimAsync() => _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+    private Task<Response<bool>> ReclaimAsync() => _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
         {
             await service.Counters.ReclaimAsync(aborted);
-            return new Answer<bool>(Answer<bool>.Ok);
+            return new Response<bool>(Response<bool>.Ok);
         });
 }

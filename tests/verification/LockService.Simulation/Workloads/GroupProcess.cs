@@ -29,8 +29,8 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             Weight = role.Weight,
             Ttl = role.Ttl,
         };
-        Answer<MemberLease> answer = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted));
-        if (answer.Value is not { } lease)
+        Response<MemberLease> response = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted));
+        if (response.Value is not { } lease)
         {
             return false;
         }
@@ -57,12 +57,12 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
                 Wait = waits ? TimeSpan.FromMilliseconds(_random.Next(1, 2_000)) : TimeSpan.Zero,
                 Key = _random.Next(5) == 0 ? Caller.Key("assignment", $"{_leaseId}/{++_keys}") : null,
             };
-            Answer<AssignmentResult> answer = await AskAsync<AssignmentResult>(
+            Response<AssignmentResult> response = await AskAsync<AssignmentResult>(
                 async (service, aborted) => await service.Groups.AssignAsync(role.Group, _leaseId, options, aborted),
                 options.Wait
             );
             TimeSpan pause = TimeSpan.FromMilliseconds(200);
-            switch (answer.Value)
+            switch (response.Value)
             {
                 case AssignmentResult.Assigned assigned:
                     member.Told(assigned.Generation, assigned.Held.Select(owned => (owned.Partition, owned.FencingToken)));
@@ -110,24 +110,24 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
 
             TimeSpan sent = member.Now;
             ReadOnlyMemory<byte>? data = _random.Next(10) == 0 ? "1"u8.ToArray() : default(ReadOnlyMemory<byte>?);
-            Answer<MemberLease> answer = await AskAsync(
+            Response<MemberLease> response = await AskAsync(
                 (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)
             );
-            if (answer.Value is { } lease && !_isStopped)
+            if (response.Value is { } lease && !_isStopped)
             {
                 member.Granted(sent, lease.Ttl * (1 - cluster.Drift));
             }
 
-            _isStopped |= answer.Status == Answer<MemberLease>.Ended;
+            _isStopped |= response.Status == Response<MemberLease>.Ended;
         }
     }
 
-    private Task<Answer<T>> AskAsync<T>(Func<Coordination, CancellationToken, Task<T?>> call, TimeSpan wait = default)
+    private Task<Response<T>> AskAsync<T>(Func<Coordination, CancellationToken, Task<T?>> call, TimeSpan wait = default)
         where T : class =>
         cluster.Caller.AskAsync(
             _random.Next(cluster.Instances.Length),
             async (service, aborted) =>
-                await call(service, aborted) is { } done ? new Answer<T>(Answer<T>.Ok, done) : new Answer<T>(Answer<T>.Ended),
+                await call(service, aborted) is { } done ? new Response<T>(Response<T>.Ok, done) : new Response<T>(Response<T>.Ended),
             wait
         );
 

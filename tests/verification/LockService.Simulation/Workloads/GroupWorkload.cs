@@ -151,7 +151,7 @@ internal sealed class GroupWorkload : IWorkload
             await _cluster.Caller.AskAsync(
                 _random.Next(_cluster.Instances.Length),
                 async (service, aborted) =>
-                    new Answer<GroupState>(Answer<GroupState>.Ok, await service.Groups.GetAsync(Group, condition, aborted)),
+                    new Response<GroupState>(Response<GroupState>.Ok, await service.Groups.GetAsync(Group, condition, aborted)),
                 condition.Wait
             )
         ).Value;

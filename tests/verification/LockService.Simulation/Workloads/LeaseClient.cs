@@ -23,9 +23,9 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     /// <param name="prize">The resource.</param>
     /// <param name="ttl">The TTL to request.</param>
     /// <param name="wait">The maximum time to wait for the resource.</param>
-    /// <param name="patience">How long to wait before disconnecting, or null to wait for the response.</param>
+    /// <param name="timeout">How long to wait before disconnecting, or null to wait for the response.</param>
     /// <param name="insists">Whether to use an idempotency key and retry at other instances until the outcome is known.</param>
-    internal async Task<Held> AcquireAsync(Prize prize, TimeSpan ttl, TimeSpan wait, TimeSpan? patience, bool insists)
+    internal async Task<Held> AcquireAsync(Prize prize, TimeSpan ttl, TimeSpan wait, TimeSpan? timeout, bool insists)
     {
         var wanted = new LockOperation
         {
@@ -43,18 +43,18 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         };
         TimeSpan? hungUp = null;
         using var hangUp = new CancellationTokenSource();
-        using ITimer? timer = patience is { } limit
+        using ITimer? timer = timeout is { } limit
             ? cluster.Outside.Clock.CreateTimer(_ => HangUp(), null, limit, Timeout.InfiniteTimeSpan)
             : null;
-        Answer<Lease> answer = await AskAsync(prize, wanted, insists, repeats: false, hangUp.Token);
-        while (insists && answer.NeedsRepetition && MayRepeat(wanted))
+        Response<Lease> response = await AskAsync(prize, wanted, insists, repeats: false, hangUp.Token);
+        while (insists && response.NeedsRepetition && MayRepeat(wanted))
         {
             await PauseAsync(5, 100);
             wanted = wanted with { Instance = wanted.Instance + 1, Repeated = history.Now };
-            answer = await AskAsync(prize, wanted, insists, repeats: true, CancellationToken.None);
+            response = await AskAsync(prize, wanted, insists, repeats: true, CancellationToken.None);
         }
 
-        return new Held(prize, Record(wanted with { HungUp = insists ? null : hungUp }, answer));
+        return new Held(prize, Record(wanted with { HungUp = insists ? null : hungUp }, response));
 
         void HangUp()
         {
@@ -70,15 +70,15 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         TimeSpan? ttl = features.ChangedTtls && _random.Next(2) == 0 ? TimeSpan.FromMilliseconds(_random.Next(500, 4_000)) : null;
         wanted = wanted with { Ttl = ttl * (1 - cluster.Drift) ?? wanted.Ttl };
         bool insists = features.NextIsKeyed();
-        Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: false);
-        while (insists && answer.NeedsRepetition && MayRepeat(wanted))
+        Response<Lease> response = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: false);
+        while (insists && response.NeedsRepetition && MayRepeat(wanted))
         {
             await PauseAsync(5, 100);
             wanted = wanted with { Instance = wanted.Instance + 1, Repeated = history.Now };
-            answer = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: true);
+            response = await RenewOnceAsync(wanted.Instance, held, ttl, repeats: true);
         }
 
-        Record(wanted, answer);
+        Record(wanted, response);
     }
 
     /// <summary>Releases a lease.</summary>
@@ -88,17 +88,17 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     {
         LockOperation wanted = Later(LockCall.Release, held);
         int instance = wanted.Instance;
-        Answer<Lease> answer = await ReleaseOnceAsync(instance, held, repeats: false);
-        bool wasOpen = answer.IsOpen;
-        while (insists && answer.NeedsRepetition && MayRepeat(wanted))
+        Response<Lease> response = await ReleaseOnceAsync(instance, held, repeats: false);
+        bool wasOpen = response.IsOpen;
+        while (insists && response.NeedsRepetition && MayRepeat(wanted))
         {
             await PauseAsync(10, 200);
-            answer = await ReleaseOnceAsync(++instance, held, repeats: true);
-            wasOpen |= answer.IsOpen;
+            response = await ReleaseOnceAsync(++instance, held, repeats: true);
+            wasOpen |= response.IsOpen;
         }
 
         // A release has no idempotency record, so a rejected retry does not show whether an earlier attempt was applied.
-        Record(wanted, wasOpen && answer.Outcome == CallOutcome.Rejected ? default : answer);
+        Record(wanted, wasOpen && response.Outcome == CallOutcome.Rejected ? default : response);
     }
 
     /// <summary>Binds a new configuration key to a lease. The key must be gone at the end of the run.</summary>
@@ -108,7 +108,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         return _commands.AskAsync(features.NextIsKeyed(), async (service, key, _) =>
         {
             await service.Configuration.PutAsync(BoundPrefix + held.Operation.Owner, value, StateCondition.None, key);
-            return new Answer<bool>(Answer<bool>.Ok);
+            return new Response<bool>(Response<bool>.Ok);
         });
     }
 
@@ -122,19 +122,19 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
                 key,
                 aborted
             );
-            return new Answer<bool>(lead is null ? Answer<bool>.Ended : Answer<bool>.Ok);
+            return new Response<bool>(lead is null ? Response<bool>.Ended : Response<bool>.Ok);
         });
 
     /// <summary>Reads a lock's waiters and records them.</summary>
     internal async Task LookAsync(string lockName)
     {
         TimeSpan invoked = history.Now;
-        Answer<LeaseResourceState> answer = await cluster.Caller.AskAsync(
+        Response<LeaseResourceState> response = await cluster.Caller.AskAsync(
             _random.Next(cluster.Instances.Length),
             async (service, aborted) =>
-                new Answer<LeaseResourceState>(Answer<LeaseResourceState>.Ok, await service.Locks.GetAsync(lockName, aborted))
+                new Response<LeaseResourceState>(Response<LeaseResourceState>.Ok, await service.Locks.GetAsync(lockName, aborted))
         );
-        if (answer.Value is { } state)
+        if (response.Value is { } state)
         {
             history.Add(new QueueSighting(lockName, invoked, history.Now, [.. state.Waiters.Select(waiter => waiter.Owner)]));
         }
@@ -150,18 +150,18 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     internal async Task<long> LookWhoLeadsAsync(string election, long after)
     {
         TimeSpan wait = _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500);
-        Answer<ElectionState> answer = await cluster.Caller.AskAsync(
+        Response<ElectionState> response = await cluster.Caller.AskAsync(
             _random.Next(cluster.Instances.Length),
             async (service, aborted) =>
-                new Answer<ElectionState>(
-                    Answer<ElectionState>.Ok,
+                new Response<ElectionState>(
+                    Response<ElectionState>.Ok,
                     wait == TimeSpan.Zero
                         ? await service.Elections.GetAsync(election, aborted)
                         : await service.Elections.WaitForLeaderAsync(election, after, wait, aborted)
                 ),
             wait
         );
-        if (answer.Value?.Leader is not { } leader)
+        if (response.Value?.Leader is not { } leader)
         {
             return after;
         }
@@ -178,10 +178,10 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     internal async Task VerifyAsync(Held held)
     {
         LockOperation grant = held.Operation;
-        Answer<bool> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-            new Answer<bool>(Answer<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Name, grant.Token, aborted))
+        Response<bool> response = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+            new Response<bool>(Response<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Name, grant.Token, aborted))
         );
-        if (answer is { Outcome: CallOutcome.Done, Value: false } && history.Now < grant.Deadline)
+        if (response is { Outcome: CallOutcome.Done, Value: false } && history.Now < grant.Deadline)
         {
             cluster.Caller.Report($"At {history.Now.TotalMilliseconds} ms the token of a present holder is not valid: {grant}.");
         }
@@ -196,7 +196,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     /// </summary>
     private bool MayRepeat(LockOperation wanted) => history.Now - wanted.Invoked < cluster.Retention / 2;
 
-    private Task<Answer<Lease>> AskAsync(Prize prize, LockOperation wanted, bool isKeyed, bool repeats, CancellationToken hangUp)
+    private Task<Response<Lease>> AskAsync(Prize prize, LockOperation wanted, bool isKeyed, bool repeats, CancellationToken hangUp)
     {
         var options = new AcquireOptions
         {
@@ -211,9 +211,9 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             async (service, aborted) =>
                 await prize.AcquireAsync(service, options, aborted) switch
                 {
-                    null => new Answer<Lease>(Answer<Lease>.Held),
-                    { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
-                    var lease => new Answer<Lease>(Answer<Lease>.Ok, lease),
+                    null => new Response<Lease>(Response<Lease>.Held),
+                    { Id: "" } => new Response<Lease>(Response<Lease>.Ended),
+                    var lease => new Response<Lease>(Response<Lease>.Ok, lease),
                 },
             wanted.Wait,
             repeats,
@@ -221,21 +221,21 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         );
     }
 
-    private Task<Answer<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, bool repeats) =>
+    private Task<Response<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, bool repeats) =>
         cluster.Caller.AskAsync(
             instance,
             async (service, aborted) =>
                 await held.Prize.RenewAsync(service, held.LeaseId, ttl, aborted) is { } lease
-                    ? new Answer<Lease>(Answer<Lease>.Ok, lease)
-                    : new Answer<Lease>(Answer<Lease>.Ended),
+                    ? new Response<Lease>(Response<Lease>.Ok, lease)
+                    : new Response<Lease>(Response<Lease>.Ended),
             repeats: repeats
         );
 
-    private Task<Answer<Lease>> ReleaseOnceAsync(int instance, Held held, bool repeats) =>
+    private Task<Response<Lease>> ReleaseOnceAsync(int instance, Held held, bool repeats) =>
         cluster.Caller.AskAsync(
             instance,
             async (service, _) =>
-                new Answer<Lease>(await held.Prize.ReleaseAsync(service, held.LeaseId) ? Answer<Lease>.Ok : Answer<Lease>.Ended),
+                new Response<Lease>(await held.Prize.ReleaseAsync(service, held.LeaseId) ? Response<Lease>.Ok : Response<Lease>.Ended),
             repeats: repeats
         );
 
@@ -251,17 +251,17 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         };
 
     /// <summary>Records an operation. Durations are shortened by the maximum clock drift, as a careful client would do.</summary>
-    private LockOperation Record(LockOperation wanted, Answer<Lease> answer)
+    private LockOperation Record(LockOperation wanted, Response<Lease> response)
     {
         double certain = 1 - cluster.Drift;
         LockOperation told = wanted with
         {
             Completed = history.Now,
-            Status = answer.Status,
-            Outcome = answer.Outcome,
+            Status = response.Status,
+            Outcome = response.Outcome,
             Wait = wanted.Wait * certain,
         };
-        if (answer.Value is { } lease)
+        if (response.Value is { } lease)
         {
             told = told with { LeaseId = lease.Id, Token = lease.Token, Ttl = lease.Ttl * certain, Waited = lease.Waited * certain };
         }

@@ -151,8 +151,8 @@ internal sealed class LeaseWorkload : IWorkload
                 1 => Between(20, 500),
                 _ => _features.LongWaits ? s_longWait : Between(1_000, 6_000),
             };
-            TimeSpan? patience = _random.Next(10) == 0 ? Between(0, 300) : null;
-            Held held = await _client.AcquireAsync(NextPrize(), Between(500, 4_000), wait, patience, insists: _features.NextIsKeyed());
+            TimeSpan? timeout = _random.Next(10) == 0 ? Between(0, 300) : null;
+            Held held = await _client.AcquireAsync(NextPrize(), Between(500, 4_000), wait, timeout, insists: _features.NextIsKeyed());
             if (held.Operation.Outcome == CallOutcome.Done)
             {
                 await UseAsync(held);

@@ -67,9 +67,9 @@ internal sealed class OnceWorkload : IWorkload
     {
         TimeSpan ttl = _client.Between(500, 3_000);
         TimeSpan wait = _random.Next(4) == 0 ? TimeSpan.Zero : _client.Between(100, 4_000);
-        using CancellationTokenSource patience = _client.Patience(12, 300);
+        using CancellationTokenSource timeout = _client.RandomTimeout(12, 300);
         TimeSpan invoked = _client.Now;
-        Answer<OnceResult> answer = await _client.AskAsync(
+        Response<OnceResult> response = await _client.AskAsync(
             isKeyed: _random.Next(4) == 0,
             async (service, request, aborted) =>
             {
@@ -81,20 +81,20 @@ internal sealed class OnceWorkload : IWorkload
                     Key = request,
                 };
                 OnceResult result = await service.Once.GetAsync(key, options, aborted);
-                return new Answer<OnceResult>(
-                    result is OnceResult.Reader or OnceResult.Loader ? Answer<bool>.Ok : Answer<bool>.Held,
+                return new Response<OnceResult>(
+                    result is OnceResult.Reader or OnceResult.Loader ? Response<bool>.Ok : Response<bool>.Held,
                     result
                 );
             },
             wait,
-            patience.Token
+            timeout.Token
         );
-        if (answer.Value is OnceResult.Reader reader)
+        if (response.Value is OnceResult.Reader reader)
         {
             _reads.Add(new ValueRead(key, Encoding.ASCII.GetString(reader.Json.Span), invoked, _client.Now));
             _cluster.Tell("client", _reads[^1].ToString());
         }
-        else if (answer.Value is OnceResult.Loader(var grant))
+        else if (response.Value is OnceResult.Loader(var grant))
         {
             var turn = new LoaderTurn
             {
@@ -120,7 +120,7 @@ internal sealed class OnceWorkload : IWorkload
             case 1:
                 _turns.Add(turn with { Until = Earlier(turn.Until) });
                 await _client.AskAsync(isKeyed: false, async (service, _, _) =>
-                    new Answer<bool>(Answer<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId))
+                    new Response<bool>(Response<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId))
                 );
                 return;
             case 2:
@@ -131,9 +131,11 @@ internal sealed class OnceWorkload : IWorkload
             case 3:
                 await _client.PauseAsync(0, 300);
                 TimeSpan sent = _client.Now;
-                Answer<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
-                    new Answer<bool>(
-                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, aborted) is null ? Answer<bool>.Ended : Answer<bool>.Ok
+                Response<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+                    new Response<bool>(
+                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, aborted) is null
+                            ? Response<bool>.Ended
+                            : Response<bool>.Ok
                     )
                 );
                 turn = renewed.Outcome == CallOutcome.Done ? turn with { Until = sent + Certain(grant.Ttl) } : turn;
@@ -155,27 +157,27 @@ internal sealed class OnceWorkload : IWorkload
             PublishInvoked = _client.Now,
             Keep = _client.Between(1, 6_000),
         };
-        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
-            new Answer<bool>(
+        Response<bool> response = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+            new Response<bool>(
                 await service.Once.PublishAsync(turn.Key, grant.LeaseId, Encoding.ASCII.GetBytes(turn.Value), turn.Keep, request, aborted)
-                    ? Answer<bool>.Ok
-                    : Answer<bool>.Ended
+                    ? Response<bool>.Ok
+                    : Response<bool>.Ended
             )
         );
-        _turns.Add(turn with { Outcome = answer.Outcome, PublishCompleted = _client.Now });
+        _turns.Add(turn with { Outcome = response.Outcome, PublishCompleted = _client.Now });
         _cluster.Tell("client", _turns[^1].ToString());
     }
 
     private async Task RemoveAsync(string key)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+        Response<bool> response = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
         {
             await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted);
-            return new Answer<bool>(Answer<bool>.Ok);
+            return new Response<bool>(Response<bool>.Ok);
         });
         // Treat every failed removal as having an unknown outcome.
-        _removals.Add(new ValueRemoval(key, invoked, answer.Outcome == CallOutcome.Done ? _client.Now : null));
+        _removals.Add(new ValueRemoval(key, invoked, response.Outcome == CallOutcome.Done ? _client.Now : null));
         _cluster.Tell("client", _removals[^1].ToString());
     }
 

@@ -68,23 +68,23 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
         string key = string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = history.Now;
         int instance = _random.Next(cluster.Instances.Length);
-        Answer<SemaphoreState?> answer = await AskAsync(repeats: false);
-        while (answer.NeedsRepetition && history.Now - invoked < cluster.Retention / 2)
+        Response<SemaphoreState?> response = await AskAsync(repeats: false);
+        while (response.NeedsRepetition && history.Now - invoked < cluster.Retention / 2)
         {
             await PauseAsync(10, 200);
             instance++;
-            answer = await AskAsync(repeats: true);
+            response = await AskAsync(repeats: true);
         }
 
-        _changes.Add(new PermitChange(name, invoked, limit, answer.Value?.Version));
+        _changes.Add(new PermitChange(name, invoked, limit, response.Value?.Version));
         cluster.Tell("client", _changes[^1].ToString());
 
-        Task<Answer<SemaphoreState?>> AskAsync(bool repeats) =>
+        Task<Response<SemaphoreState?>> AskAsync(bool repeats) =>
             cluster.Caller.AskAsync(
                 instance,
                 async (service, aborted) =>
-                    new Answer<SemaphoreState?>(
-                        Answer<SemaphoreState?>.Ok,
+                    new Response<SemaphoreState?>(
+                        Response<SemaphoreState?>.Ok,
                         await service.Semaphores.SetAsync(name, limit, StateCondition.None, Caller.Key("set", key), aborted)
                     ),
                 repeats: repeats
@@ -95,14 +95,16 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
     private async Task LookAsync(string name)
     {
         TimeSpan invoked = history.Now;
-        Answer<SemaphoreState?> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-            new Answer<SemaphoreState?>(Answer<SemaphoreState?>.Ok, await service.Semaphores.GetAsync(name, aborted))
+        Response<SemaphoreState?> response = await cluster.Caller.AskAsync(
+            _random.Next(cluster.Instances.Length),
+            async (service, aborted) =>
+                new Response<SemaphoreState?>(Response<SemaphoreState?>.Ok, await service.Semaphores.GetAsync(name, aborted))
         );
 
         // A waiter whose client has disconnected stays listed for 10 s if it has an idempotency key, but is skipped. Ignore the waiters of
         // clients that have finished their request.
-        PermitWaiter? first = answer.Value?.Waiters.FirstOrDefault(waiter => !history.Operations.Any(done => done.Owner == waiter.Owner));
-        if (answer.Value is not { } state || first is null || first.Permits > state.Available)
+        PermitWaiter? first = response.Value?.Waiters.FirstOrDefault(waiter => !history.Operations.Any(done => done.Owner == waiter.Owner));
+        if (response.Value is not { } state || first is null || first.Permits > state.Available)
         {
             _seen.Remove(name);
         }

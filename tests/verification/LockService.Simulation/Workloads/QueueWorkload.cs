@@ -89,7 +89,7 @@ internal sealed class QueueWorkload : IWorkload
                     .Select(part => string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}/{part}")),
             ];
             string? group = _random.Next(2) == 0 ? $"group {_random.Next(3)}" : null;
-            Answer<bool> response = await AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+            Response<bool> response = await AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
             {
                 NewMessage[] messages =
                 [
@@ -136,7 +136,7 @@ internal sealed class QueueWorkload : IWorkload
         int instance = _random.Next(_cluster.Instances.Length);
         long first = _checker.Now;
         long sentAt = first;
-        Answer<IReadOnlyList<LeasedMessage>> response = await AskAsync(repeats: false);
+        Response<IReadOnlyList<LeasedMessage>> response = await AskAsync(repeats: false);
         while (key is not null && response.NeedsRepetition && _checker.Now - first < (_cluster.Retention / 2).Ticks)
         {
             await PauseAsync(10, 200);
@@ -144,14 +144,14 @@ internal sealed class QueueWorkload : IWorkload
             response = await AskAsync(repeats: true);
         }
 
-        Task<Answer<IReadOnlyList<LeasedMessage>>> AskAsync(bool repeats) =>
+        Task<Response<IReadOnlyList<LeasedMessage>>> AskAsync(bool repeats) =>
             _cluster.Caller.AskAsync(
                 instance++,
                 async (service, aborted) =>
                 {
                     KeyedRequest? request = key is null ? null : Caller.Key("dequeue", key);
-                    return new Answer<IReadOnlyList<LeasedMessage>>(
-                        Answer<bool>.Ok,
+                    return new Response<IReadOnlyList<LeasedMessage>>(
+                        Response<bool>.Ok,
                         await service.Queues.DequeueAsync(Name, max, wait, _lease, request, aborted)
                     );
                 },
@@ -203,7 +203,7 @@ internal sealed class QueueWorkload : IWorkload
                 break;
             case 2 or 3:
                 long sentAt = _checker.Now;
-                Answer<bool> extended = await ChangeAsync(message, retries: false, (service, leases, aborted) =>
+                Response<bool> extended = await ChangeAsync(message, retries: false, (service, leases, aborted) =>
                     service.Queues.ExtendAsync(Name, leases, 2 * _lease, aborted)
                 );
                 if (extended.Outcome == CallOutcome.Done)
@@ -225,7 +225,7 @@ internal sealed class QueueWorkload : IWorkload
                 _checker.LettingGo(delivery);
                 TimeSpan? delay = _random.Next(3) == 0 ? null : TimeSpan.FromMilliseconds(_random.Next(2) * 100);
                 DeliveryEnd outcome = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
-                Answer<bool> nacked = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
+                Response<bool> nacked = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
                     service.Queues.NackAsync(Name, leases, delay, aborted, "not now", outcome)
                 );
                 delivery.MayBeReleased = outcome == DeliveryEnd.Released && nacked.Outcome != CallOutcome.Rejected;
@@ -244,7 +244,7 @@ internal sealed class QueueWorkload : IWorkload
     private async Task AcknowledgeAsync(LeasedMessage message, QueueChecker.Delivery delivery)
     {
         _checker.LettingGo(delivery);
-        Answer<bool> response = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
+        Response<bool> response = await ChangeAsync(message, retries: _random.Next(2) == 0, (service, leases, aborted) =>
             delivery.IsRejection
                 ? service.Queues.NackAsync(Name, leases, null, aborted, outcome: DeliveryEnd.Rejected)
                 : service.Queues.AckAsync(Name, leases, aborted)
@@ -255,7 +255,7 @@ internal sealed class QueueWorkload : IWorkload
             case { Outcome: CallOutcome.Done }:
                 _checker.Acknowledged(delivery);
                 break;
-            case { Status: Answer<bool>.Ended }:
+            case { Status: Response<bool>.Ended }:
                 _checker.Refused(delivery);
                 break;
             case { Outcome: CallOutcome.Unknown }:
@@ -268,22 +268,22 @@ internal sealed class QueueWorkload : IWorkload
     /// Sends an ack, nack or extend. These have no idempotency record, so a rejected retry does not show whether an earlier attempt was
     /// applied, and the outcome stays unknown.
     /// </summary>
-    private async Task<Answer<bool>> ChangeAsync(
+    private async Task<Response<bool>> ChangeAsync(
         LeasedMessage message,
         bool retries,
         Func<Coordination, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> change
     ) =>
         await _commands.AskAsync(retries, async (service, _, aborted) =>
-            new Answer<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended)
+            new Response<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Response<bool>.Ok : Response<bool>.Ended)
         );
 
     /// <summary>Sends a command. With an idempotency key, it is retried at other instances until its outcome is known.</summary>
-    private async Task<Answer<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
+    private async Task<Response<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
     {
         string? key = isKeyed ? NewKey() : null;
         int instance = _random.Next(_cluster.Instances.Length);
         long sentAt = _checker.Now;
-        Answer<bool> response = await SendAsync(repeats: false);
+        Response<bool> response = await SendAsync(repeats: false);
         bool wasOpen = response.IsOpen;
         while (isKeyed && response.NeedsRepetition)
         {
@@ -301,13 +301,13 @@ internal sealed class QueueWorkload : IWorkload
 
         return response;
 
-        Task<Answer<bool>> SendAsync(bool repeats) =>
+        Task<Response<bool>> SendAsync(bool repeats) =>
             _cluster.Caller.AskAsync(
                 instance++,
                 async (service, aborted) =>
                     await call(service, key is null ? null : Caller.Key("queue", key), aborted)
-                        ? new Answer<bool>(Answer<bool>.Ok, true)
-                        : new Answer<bool>(Answer<bool>.Ended),
+                        ? new Response<bool>(Response<bool>.Ok, true)
+                        : new Response<bool>(Response<bool>.Ended),
                 repeats: repeats
             );
     }
@@ -315,11 +315,11 @@ internal sealed class QueueWorkload : IWorkload
     /// <returns>The number of messages that are not dead, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
-        Answer<long?> response = await _cluster.Caller.AskAsync(
+        Response<long?> response = await _cluster.Caller.AskAsync(
             _random.Next(_cluster.Instances.Length),
             async (service, aborted) =>
-                new Answer<long?>(
-                    Answer<long?>.Ok,
+                new Response<long?>(
+                    Response<long?>.Ok,
                     await service.Queues.GetAsync(Name, aborted) is { } state ? state.Ready + state.Delayed + state.Leased : 0
                 ),
             repeats: true

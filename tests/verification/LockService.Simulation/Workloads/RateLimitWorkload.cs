@@ -110,20 +110,20 @@ internal sealed class RateLimitWorkload : IWorkload
         for (int i = 0; i < turns; i++)
         {
             TimeSpan wait = _random.Next(3) == 0 != _isCrowded ? _client.Between(1, 2_000) : TimeSpan.Zero;
-            using CancellationTokenSource patience = _client.Patience(_isCrowded ? 3 : 10, 500);
+            using CancellationTokenSource timeout = _client.RandomTimeout(_isCrowded ? 3 : 10, 500);
             (string name, RateLimitTerms terms) = _limits[_random.Next(_limits.Length)];
             TakeOptions options = OptionsOf(terms, wait);
             bool isKeyed = _random.Next(4) == 0;
             TimeSpan invoked = _client.Now;
-            Answer<bool> response = await _client.AskAsync(
+            Response<bool> response = await _client.AskAsync(
                 isKeyed,
                 async (service, key, aborted) =>
                 {
                     TakeResult result = await service.RateLimits.TakeAsync(name, options, key, aborted);
-                    return new Answer<bool>(result.IsAllowed ? Answer<bool>.Ok : Answer<bool>.TooMany);
+                    return new Response<bool>(result.IsAllowed ? Response<bool>.Ok : Response<bool>.TooMany);
                 },
                 wait,
-                patience.Token
+                timeout.Token
             );
             _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {response.Status}");
             if (response.Outcome == CallOutcome.Done)
@@ -140,8 +140,8 @@ internal sealed class RateLimitWorkload : IWorkload
     private async Task RemoveAsync(string name)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> response = await _client.AskAsync(isKeyed: false, async (service, key, aborted) =>
-            new Answer<bool>(Answer<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted))
+        Response<bool> response = await _client.AskAsync(isKeyed: false, async (service, key, aborted) =>
+            new Response<bool>(Response<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted))
         );
         if (response.Outcome != CallOutcome.Rejected)
         {

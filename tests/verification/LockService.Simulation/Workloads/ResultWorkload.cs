@@ -95,7 +95,7 @@ internal sealed class ResultWorkload : IWorkload
             _sent[body] = (await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
                 {
                     await service.Queues.EnqueueAsync(Work, [new NewMessage(Encoding.ASCII.GetBytes(body))], key, aborted);
-                    return new Answer<bool>(Answer<bool>.Ok);
+                    return new Response<bool>(Response<bool>.Ok);
                 })).Outcome;
             await _client.PauseAsync(0, 200);
         }
@@ -112,11 +112,11 @@ internal sealed class ResultWorkload : IWorkload
     private async Task WorkAsync()
     {
         TimeSpan lease = _client.Between(500, 3_000);
-        Answer<IReadOnlyList<LeasedMessage>> taken = await _client.AskAsync(
+        Response<IReadOnlyList<LeasedMessage>> taken = await _client.AskAsync(
             isKeyed: false,
             async (service, _, aborted) =>
-                new Answer<IReadOnlyList<LeasedMessage>>(
-                    Answer<bool>.Ok,
+                new Response<IReadOnlyList<LeasedMessage>>(
+                    Response<bool>.Ok,
                     await service.Queues.DequeueAsync(Work, _random.Next(1, 4), TimeSpan.FromMilliseconds(200), lease, null, aborted)
                 ),
             TimeSpan.FromMilliseconds(200)
@@ -128,11 +128,11 @@ internal sealed class ResultWorkload : IWorkload
         }
 
         string name = string.Create(CultureInfo.InvariantCulture, $"desk-{_random.Next(_locks)}");
-        Answer<AcquireResult> desk = await _client.AskAsync(
+        Response<AcquireResult> desk = await _client.AskAsync(
             isKeyed: false,
             async (service, _, aborted) =>
-                new Answer<AcquireResult>(
-                    Answer<bool>.Ok,
+                new Response<AcquireResult>(
+                    Response<bool>.Ok,
                     await service.Locks.AcquireAsync(
                         name,
                         new AcquireOptions
@@ -163,7 +163,7 @@ internal sealed class ResultWorkload : IWorkload
             new TransactionOperation.Release(leaseId),
         ];
         _random.Shuffle(operations);
-        Answer<TransactionAnswer> response = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+        Response<TransactionAnswer> response = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
         {
             TransactionAnswer done = await service.Transactions.RunAsync(
                 _random.Next(2) == 0 ? [new TransactionCondition.Lease(leaseId)] : [],
@@ -172,7 +172,7 @@ internal sealed class ResultWorkload : IWorkload
                 key,
                 aborted
             );
-            return new Answer<TransactionAnswer>(done is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Ended, done);
+            return new Response<TransactionAnswer>(done is TransactionAnswer.Done ? Response<bool>.Ok : Response<bool>.Ended, done);
         });
         _cluster.Tell("client", $"{string.Join(", ", messages.Select(Body))} at {desk}: {response}");
     }
@@ -181,8 +181,8 @@ internal sealed class ResultWorkload : IWorkload
     private async Task<long?> LengthAsync(string queue) =>
         (
             await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
-                new Answer<long?>(
-                    Answer<bool>.Ok,
+                new Response<long?>(
+                    Response<bool>.Ok,
                     await service.Queues.GetAsync(queue, aborted) is { } state
                         ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
                         : 0

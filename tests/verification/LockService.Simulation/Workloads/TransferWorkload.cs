@@ -109,17 +109,17 @@ internal sealed class TransferWorkload : IWorkload
     private async Task ChangeAsync(TransactionCondition[] conditions, Dictionary<string, long> changes, TransactionOperation[] operations)
     {
         TimeSpan invoked = _history.Now;
-        Answer<TransactionAnswer> answer = await RunAsync(
+        Response<TransactionAnswer> response = await RunAsync(
             conditions,
             [.. operations, new TransactionOperation.Increment(Counter, new IncrementOptions())],
             isKeyed: _random.Next(2) == 0
         );
-        bool isRefused = answer.Outcome == CallOutcome.Rejected || answer.Value is TransactionAnswer.Done { Succeeded: false };
-        IReadOnlyList<OperationResult> results = answer.Value is TransactionAnswer.Done { Succeeded: true } done ? done.Results : [];
+        bool isRefused = response.Outcome == CallOutcome.Rejected || response.Value is TransactionAnswer.Done { Succeeded: false };
+        IReadOnlyList<OperationResult> results = response.Value is TransactionAnswer.Done { Succeeded: true } done ? done.Results : [];
         Record(
             invoked,
             isRead: false,
-            isRefused ? CallOutcome.Rejected : answer.Outcome,
+            isRefused ? CallOutcome.Rejected : response.Outcome,
             [.. results.TakeLast(1).Select(result => result.Value!.Value)]
         );
         if (results.Count > 0)
@@ -132,15 +132,15 @@ internal sealed class TransferWorkload : IWorkload
     private async Task CountAsync()
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+        Response<long> response = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
         {
             IncrementResult result = await service.Counters.IncrementAsync(Counter, new IncrementOptions { Key = key }, aborted);
-            return new Answer<long>(Answer<long>.Ok, result.Value);
+            return new Response<long>(Response<long>.Ok, result.Value);
         });
-        Record(invoked, isRead: false, answer.Outcome, answer.Outcome == CallOutcome.Done ? [answer.Value] : []);
-        if (answer.Outcome == CallOutcome.Done)
+        Record(invoked, isRead: false, response.Outcome, response.Outcome == CallOutcome.Done ? [response.Value] : []);
+        if (response.Outcome == CallOutcome.Done)
         {
-            Add(answer.Value, [], [], []);
+            Add(response.Value, [], [], []);
         }
     }
 
@@ -148,22 +148,22 @@ internal sealed class TransferWorkload : IWorkload
     {
         TransactionOperation[] reads = [.. _accounts.Append(Counter).Select(name => new TransactionOperation.Read(ReadKind.Counter, name))];
         TimeSpan invoked = _history.Now;
-        Answer<TransactionAnswer> answer = await RunAsync([], reads, isKeyed: false);
-        if (answer.Value is TransactionAnswer.Done { Results: var results })
+        Response<TransactionAnswer> response = await RunAsync([], reads, isKeyed: false);
+        if (response.Value is TransactionAnswer.Done { Results: var results })
         {
             Record(invoked, isRead: true, CallOutcome.Done, [results[^1].Value ?? -1]);
             Add(results[^1].Value ?? -1, null, reads[..^1], results);
         }
     }
 
-    private Task<Answer<TransactionAnswer>> RunAsync(
+    private Task<Response<TransactionAnswer>> RunAsync(
         IReadOnlyList<TransactionCondition> conditions,
         IReadOnlyList<TransactionOperation> operations,
         bool isKeyed
     ) => _client.AskAsync(isKeyed, async (service, key, aborted) =>
         {
-            TransactionAnswer answer = await service.Transactions.RunAsync(conditions, operations, [], key, aborted);
-            return new Answer<TransactionAnswer>(answer is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Held, answer);
+            TransactionAnswer response = await service.Transactions.RunAsync(conditions, operations, [], key, aborted);
+            return new Response<TransactionAnswer>(response is TransactionAnswer.Done ? Response<bool>.Ok : Response<bool>.Held, response);
         });
 
     private void Add(

@@ -1,10 +1,10 @@
 using System.Globalization;
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Reports;
 using LockService.Verification.Tests.Faults.Upgrades;
 using LockService.Verification.Tests.Faults.Workloads;
-using LockService.Testing;
 
 namespace LockService.Verification.Tests.Faults;
 

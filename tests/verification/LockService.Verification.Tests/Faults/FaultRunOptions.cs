@@ -1,7 +1,7 @@
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Workloads;
-using LockService.Testing;
 
 namespace LockService.Verification.Tests.Faults;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Reports;
 using LockService.Verification.Tests.Faults.Workloads;
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults;

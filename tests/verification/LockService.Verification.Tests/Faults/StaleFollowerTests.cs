@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
-using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
@@ -144,10 +144,10 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     {
         Array.ForEach([.. _toLeader], link => link.Stall(ProxyDirections.ToClient));
         await change();
-        Task<JsonElement> answer = ask();
-        await Task.WhenAny(answer, Task.Delay(s_silence, TimeProvider.System));
+        Task<JsonElement> response = ask();
+        await Task.WhenAny(response, Task.Delay(s_silence, TimeProvider.System));
         Array.ForEach([.. _toLeader], link => link.Resume());
-        return await answer;
+        return await response;
     }
 
     private void Bind(Instance instance, int server)

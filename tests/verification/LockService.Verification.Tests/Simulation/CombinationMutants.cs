@@ -16,7 +16,7 @@ internal static class CombinationMutants
             {
                 Name = "snapshot-from-a-separate-read",
                 Guard = "A stream's snapshot is taken from the state of its feed, so that the events continue exactly from it.",
-                Checker = "answers",
+                Checker = "responses",
                 Edits =
                 [
                     new(

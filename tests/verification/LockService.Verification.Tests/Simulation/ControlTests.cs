@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Controls;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Controls;
 using Xunit;
 
 namespace LockService.Verification.Tests.Simulation;

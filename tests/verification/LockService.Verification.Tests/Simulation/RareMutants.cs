@@ -34,7 +34,7 @@ internal static class RareMutants
                 Name = "rejection-without-idempotency-lookup",
                 Guard =
                     "Before a request is rejected, its idempotency record is looked up, because a concurrent attempt may have succeeded.",
-                Checker = "answers",
+                Checker = "responses",
                 Edits =
                 [
                     new(

@@ -142,9 +142,9 @@ internal sealed class MixedQueueWorkload : IWorkload
             TimeSpan delay = Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
             DeliveryEnd retry = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
             DeliveryEnd outcome = Uses(Feature.Rejections) ? DeliveryEnd.Rejected : retry;
-            Answer<bool> nacked = await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
-                new Answer<bool>(
-                    Answer<bool>.Ok,
+            Response<bool> nacked = await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
+                new Response<bool>(
+                    Response<bool>.Ok,
                     await service.Queues.NackAsync(Name, [message.LeaseId], delay, aborted, outcome: outcome) is []
                 )
             );
@@ -166,13 +166,13 @@ internal sealed class MixedQueueWorkload : IWorkload
         List<Moment> moments = [Now];
         TimeSpan lease = _client.Between(500, 2_000);
         int attempts = 0;
-        Task<Answer<IReadOnlyList<LeasedMessage>>> asking = _client.AskAsync(
+        Task<Response<IReadOnlyList<LeasedMessage>>> asking = _client.AskAsync(
             Uses(Feature.IdempotencyKeys),
             async (service, key, aborted) =>
             {
                 attempts++;
-                return new Answer<IReadOnlyList<LeasedMessage>>(
-                    Answer<bool>.Ok,
+                return new Response<IReadOnlyList<LeasedMessage>>(
+                    Response<bool>.Ok,
                     await service.Queues.DequeueAsync(Name, max, wait, lease, key, aborted)
                 );
             },
@@ -198,14 +198,16 @@ internal sealed class MixedQueueWorkload : IWorkload
     {
         bool isTransaction = Uses(Feature.Transactions) || steps.DistinctBy(step => step.GetType()).Count() > 1;
         Moment sent = Now;
-        Answer<IReadOnlyList<EnqueueResult>> answer = await _client.AskAsync(Uses(Feature.IdempotencyKeys), (service, key, aborted) =>
+        Response<IReadOnlyList<EnqueueResult>> response = await _client.AskAsync(Uses(Feature.IdempotencyKeys), (service, key, aborted) =>
             isTransaction ? TransactAsync(service, steps, key, aborted) : CallAsync(service.Queues, steps, key, aborted)
         );
-        _writes.Add(new QueueWrite(steps, sent, Now, answer.Outcome, answer.Value ?? [], IsLeaseLost: answer.Status == Answer<bool>.Ended));
-        _cluster.Tell("client", $"{string.Join(", ", steps.AsEnumerable())}: {answer.Status}");
+        _writes.Add(
+            new QueueWrite(steps, sent, Now, response.Outcome, response.Value ?? [], IsLeaseLost: response.Status == Response<bool>.Ended)
+        );
+        _cluster.Tell("client", $"{string.Join(", ", steps.AsEnumerable())}: {response.Status}");
     }
 
-    private static async Task<Answer<IReadOnlyList<EnqueueResult>>> CallAsync(
+    private static async Task<Response<IReadOnlyList<EnqueueResult>>> CallAsync(
         QueueRecipe queues,
         QueueStep[] steps,
         KeyedRequest? key,
@@ -214,23 +216,23 @@ internal sealed class MixedQueueWorkload : IWorkload
     {
         if (steps is [QueueStep.Ack ack])
         {
-            return new((await queues.AckAsync(Name, [ack.LeaseId], aborted)).Count == 0 ? Answer<bool>.Ok : Answer<bool>.Ended);
+            return new((await queues.AckAsync(Name, [ack.LeaseId], aborted)).Count == 0 ? Response<bool>.Ok : Response<bool>.Ended);
         }
 
         try
         {
             return new(
-                Answer<bool>.Ok,
+                Response<bool>.Ok,
                 await queues.EnqueueAsync(Name, [.. steps.Cast<QueueStep.Enqueue>().Select(ToMessage)], key, aborted)
             );
         }
         catch (QueueFullException)
         {
-            return new(Answer<bool>.Held);
+            return new(Response<bool>.Held);
         }
     }
 
-    private static async Task<Answer<IReadOnlyList<EnqueueResult>>> TransactAsync(
+    private static async Task<Response<IReadOnlyList<EnqueueResult>>> TransactAsync(
         Coordination service,
         QueueStep[] steps,
         KeyedRequest? key,
@@ -244,9 +246,9 @@ internal sealed class MixedQueueWorkload : IWorkload
         );
         return await service.Transactions.RunAsync([], operations, [], key, aborted) switch
         {
-            TransactionAnswer.Done done => new(Answer<bool>.Ok, [.. done.Results.SelectMany(result => result.Enqueued ?? [])]),
-            TransactionAnswer.Rejected { Result.Rejection: OperationRejection.LeaseLost } => new(Answer<bool>.Ended),
-            _ => new(Answer<bool>.Held),
+            TransactionAnswer.Done done => new(Response<bool>.Ok, [.. done.Results.SelectMany(result => result.Enqueued ?? [])]),
+            TransactionAnswer.Rejected { Result.Rejection: OperationRejection.LeaseLost } => new(Response<bool>.Ended),
+            _ => new(Response<bool>.Held),
         };
     }
 

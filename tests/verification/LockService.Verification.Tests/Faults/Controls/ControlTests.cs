@@ -1,6 +1,6 @@
-using LockService.Verification.Tests.Faults.Reports;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Reports;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Controls;

@@ -1,8 +1,8 @@
 using System.Net;
-using LockService.Verification.Tests.Faults.Clusters;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
+using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.ZooKeeper;
 using Xunit;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Clusters;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
+using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Directed;
@@ -21,7 +21,7 @@ internal sealed class FrozenInstance(FaultCluster cluster, Instance sleeper, Req
     private const string Counters = "/lockservice/counters";
     private const long Recreated = 1_000;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 
     /// <summary>How long the increment gets to be applied. It is below the ZooKeeper client's timeout for a silent connection.</summary>
     private static readonly TimeSpan s_applied = TimeSpan.FromSeconds(2);
@@ -146,7 +146,7 @@ internal sealed class FrozenInstance(FaultCluster cluster, Instance sleeper, Req
                     return false;
                 }
             },
-            s_patience
+            s_timeout
         );
     }
 

@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Clusters;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Directed;

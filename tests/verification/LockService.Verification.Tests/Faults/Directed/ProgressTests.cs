@@ -1,9 +1,9 @@
+using LockService.Testing;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Reports;
 using LockService.Verification.Tests.Faults.Workloads;
-using LockService.Testing;
-using LockService.Testing.Histories;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Directed;

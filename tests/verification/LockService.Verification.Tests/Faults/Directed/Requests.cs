@@ -1,14 +1,14 @@
 using System.Net;
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
 
 namespace LockService.Verification.Tests.Faults.Directed;
 
 /// <summary>Sends requests that a scenario depends on, and retries them, at each instance in turn, until their outcome is known.</summary>
 internal sealed class Requests(params IReadOnlyList<Instance> instances)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(4);
 
     private readonly ServiceCaller _caller = new([.. instances.Select(instance => instance.Http)]);
     private int _next;
@@ -54,14 +54,14 @@ internal sealed class Requests(params IReadOnlyList<Instance> instances)
             async () =>
                 (reply = await _caller.GetAsync(Interlocked.Increment(ref _next), path)) is not null
                 && !ServiceCaller.NeedsRepetition(reply),
-            s_patience
+            s_timeout
         );
         return reply!;
     }
 
     private async Task<SettledReply> SettleAsync(HttpMethod method, string path, object? body)
     {
-        using var giveUp = new CancellationTokenSource(s_patience, TimeProvider.System);
+        using var giveUp = new CancellationTokenSource(s_timeout, TimeProvider.System);
         SettledReply settled = await _caller.SettleAsync(
             Interlocked.Increment(ref _next),
             new ServiceCommand(method, path, body),
@@ -70,7 +70,7 @@ internal sealed class Requests(params IReadOnlyList<Instance> instances)
         );
         return settled.Reply is { } reply && !ServiceCaller.NeedsRepetition(reply)
             ? settled
-            : throw new TimeoutException($"{method} {path} had no result within {s_patience.TotalSeconds} s.");
+            : throw new TimeoutException($"{method} {path} had no result within {s_timeout.TotalSeconds} s.");
     }
 
     private async Task<Reply> WriteAsync(HttpMethod method, string path, object? body)

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using LockService.Testing;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Reports;
-using LockService.Testing;
-using LockService.Testing.Histories;
 using LockService.ZooKeeper;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Clusters;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Nemeses;
@@ -115,8 +115,8 @@ public sealed class ClusterProbe : IAsyncLifetime
     /// <summary>Counts the instances that respond with the given status.</summary>
     internal async Task<int> CountAsync(string path, HttpStatusCode? status)
     {
-        HttpStatusCode?[] answers = await Task.WhenAll(Cluster.Instances.Select(instance => StatusAsync(instance, path)));
-        return answers.Count(answer => answer == status);
+        HttpStatusCode?[] responses = await Task.WhenAll(Cluster.Instances.Select(instance => StatusAsync(instance, path)));
+        return responses.Count(response => response == status);
     }
 
     /// <summary>Returns each instance's ZooKeeper session id, from its status endpoint.</summary>

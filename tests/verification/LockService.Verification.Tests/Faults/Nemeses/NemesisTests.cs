@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Directed;
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Nemeses;
@@ -169,14 +169,14 @@ public sealed class NemesisTests(ClusterProbe probe)
         async Task IncrementAsync()
         {
             Instance instance = probe.Cluster.Instances[acknowledged % FaultCluster.Size];
-            using HttpResponseMessage answer = await instance.Http.PostAsJsonAsync($"/v1/counters/{counter}/increment", new { by = 1 });
-            if (answer.StatusCode == HttpStatusCode.ServiceUnavailable)
+            using HttpResponseMessage response = await instance.Http.PostAsJsonAsync($"/v1/counters/{counter}/increment", new { by = 1 });
+            if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
             {
                 // A 503 means "not applied", which the check of the final value verifies.
                 return;
             }
 
-            answer.EnsureSuccessStatusCode();
+            response.EnsureSuccessStatusCode();
             acknowledged++;
         }
     }

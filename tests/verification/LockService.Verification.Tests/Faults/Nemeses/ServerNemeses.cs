@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Clusters;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Nemeses;

@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Clusters;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Nemeses;
@@ -21,7 +21,7 @@ internal static class SnapshotNemeses
     /// <summary>The number of writes that <see cref="SnapshotAllAsync"/> sends concurrently.</summary>
     private const int Burst = 25;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Restarts all servers three times. The first round turns frequent snapshots on. In the second, each server starts from a snapshot that
@@ -58,7 +58,7 @@ internal static class SnapshotNemeses
     {
         await using ZooKeeperClient client = cluster.Client();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(endEarly);
-        limit.CancelAfter(s_patience);
+        limit.CancelAfter(s_timeout);
         long? first = null;
         while (!limit.IsCancellationRequested && !cluster.ZooKeeper.Servers.All(server => server.NewestSnapshot() >= first))
         {

@@ -1,6 +1,6 @@
 using System.Globalization;
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing;
+using LockService.Verification.Tests.Faults.Clusters;
 using LockService.ZooKeeper;
 using Xunit;
 
@@ -66,8 +66,8 @@ public sealed class ToolTests(ClusterProbe probe)
                     {
                         try
                         {
-                            using HttpResponseMessage answer = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
-                            if (IsOff(answer.Headers.Date?.UtcDateTime, hours))
+                            using HttpResponseMessage response = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
+                            if (IsOff(response.Headers.Date?.UtcDateTime, hours))
                             {
                                 return true;
                             }

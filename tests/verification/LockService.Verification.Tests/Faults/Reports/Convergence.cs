@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using LockService.Verification.Tests.Faults.Clusters;
-using LockService.Verification.Tests.Faults.Workloads;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
+using LockService.Verification.Tests.Faults.Workloads;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Reports;
@@ -27,7 +27,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(75);
 
     /// <summary>How long to keep waiting beyond these limits, so that the report can say how late the recovery was.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 
     /// <summary>
     /// The factor by which an instance's memory and file descriptors may grow without counting as a leak. On top of that,
@@ -66,12 +66,12 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
                 await Eventually.TrueAsync(
                     $"instance {instance.Number} is ready",
                     () => AnswersAsync(instance, HttpMethod.Get, "/readyz"),
-                    s_patience
+                    s_timeout
                 );
                 await Eventually.TrueAsync(
                     $"instance {instance.Number} writes",
                     () => AnswersAsync(instance, HttpMethod.Post, "/v1/counters/pulse/increment"),
-                    s_patience
+                    s_timeout
                 );
                 return clock.GetElapsedTime(begin);
             })
@@ -92,7 +92,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
             {
                 try
                 {
-                    await Eventually.TrueAsync($"nothing is left of {workload.Name}", workload.HasSettledAsync, s_patience);
+                    await Eventually.TrueAsync($"nothing is left of {workload.Name}", workload.HasSettledAsync, s_timeout);
                 }
                 catch (TimeoutException e)
                 {
@@ -151,7 +151,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
             await Eventually.TrueAsync(
                 "the footprint is back to its earlier size",
                 () => !HasGrown(then, now = Footprint.Of(instance)),
-                s_patience
+                s_timeout
             );
         }
         catch (TimeoutException)

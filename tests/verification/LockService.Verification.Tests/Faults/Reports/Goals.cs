@@ -1,6 +1,6 @@
 using System.Globalization;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Reports;
 

@@ -13,7 +13,7 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
     private const int AtOnce = 4;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// If an instance acknowledges no write for longer than this, the gap is recorded as a stall. Normally a write starts every 20 ms and
@@ -103,10 +103,10 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(s_interval * AtOnce, clock, CancellationToken.None);
-            using var patience = new CancellationTokenSource(s_patience, clock);
+            using var timeout = new CancellationTokenSource(s_timeout, clock);
             try
             {
-                using HttpResponseMessage response = await instance.Http.PostAsync(path, null, patience.Token);
+                using HttpResponseMessage response = await instance.Http.PostAsync(path, null, timeout.Token);
                 if (response.StatusCode == HttpStatusCode.OK)
                 {
                     TimeSpan now = clock.GetElapsedTime(start);

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using LockService.Verification.Tests.Faults.Clusters;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
+using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Reports;
@@ -23,7 +23,7 @@ internal sealed class Replicas(FaultCluster cluster)
     private const int AtOnce = 1_000;
 
     private static readonly TimeSpan s_probeInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     private readonly List<string> _violations = [];
     private readonly HashSet<ZooKeeperServer> _mismatching = [];
@@ -69,7 +69,7 @@ internal sealed class Replicas(FaultCluster cluster)
             await Eventually.TrueAsync(
                 $"server {cluster.NumberOf(server)} reports its digest",
                 () => TryProbeDigestAsync(server),
-                s_patience
+                s_timeout
             );
         }
 
@@ -121,7 +121,7 @@ internal sealed class Replicas(FaultCluster cluster)
                 {
                     open.Remove(path);
                 }
-                else if (times == Observations || TimeProvider.System.GetElapsedTime(start) > s_patience)
+                else if (times == Observations || TimeProvider.System.GetElapsedTime(start) > s_timeout)
                 {
                     open.Remove(path);
                     _violations.Add($"The servers disagree on {path}: {Describe(copies)}.");
@@ -157,7 +157,7 @@ internal sealed class Replicas(FaultCluster cluster)
             {
                 try
                 {
-                    using var limit = new CancellationTokenSource(s_patience, TimeProvider.System);
+                    using var limit = new CancellationTokenSource(s_timeout, TimeProvider.System);
                     // A write, unlike a sync, proves that the server is up to date.
                     await client.CommitAsync(new Transaction().Check("/", -1), limit.Token);
                     copies = await Task.WhenAll(paths.Select(path => ReadAsync(client, path, limit.Token)));
@@ -169,7 +169,7 @@ internal sealed class Replicas(FaultCluster cluster)
                     return false;
                 }
             },
-            s_patience
+            s_timeout
         );
         return copies;
     }

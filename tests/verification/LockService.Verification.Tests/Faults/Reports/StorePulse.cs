@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Workloads;
-using LockService.Testing;
 using LockService.ZooKeeper;
 
 namespace LockService.Verification.Tests.Faults.Reports;
@@ -18,7 +18,7 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
     /// <summary>
     /// The timeout of one write. After a timeout a new client is created, because the current client may be connected to the faulty server.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// If ZooKeeper acknowledges no write for longer than this, the gap is recorded as an outage (a "silence"). A write normally takes a
@@ -70,8 +70,8 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(s_interval, clock, CancellationToken.None);
-            using var patience = new CancellationTokenSource(s_patience, clock);
-            await client.SetDataAsync("/", default, -1, patience.Token);
+            using var timeout = new CancellationTokenSource(s_timeout, clock);
+            await client.SetDataAsync("/", default, -1, timeout.Token);
             _written.Enqueue(clock.GetElapsedTime(start));
         }
     }

@@ -1,8 +1,8 @@
+using LockService.Testing;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Controls;
 using LockService.Verification.Tests.Faults.Directed;
-using LockService.Testing;
-using LockService.Testing.Histories;
 using Xunit;
 
 namespace LockService.Verification.Tests.Faults.Upgrades;

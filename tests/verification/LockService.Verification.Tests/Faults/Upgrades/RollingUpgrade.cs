@@ -1,8 +1,8 @@
+using LockService.Testing;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Verification.Tests.Faults.Reports;
-using LockService.Testing;
-using LockService.Testing.Histories;
 
 namespace LockService.Verification.Tests.Faults.Upgrades;
 

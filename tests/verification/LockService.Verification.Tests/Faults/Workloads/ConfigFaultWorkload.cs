@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -38,9 +38,9 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, ServiceCaller id
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         await Task.WhenAll([
-            .. Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)),
+            .. Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, grace.Over)),
             .. Enumerable.Range(0, Watchers).Select(watcher => WatchAsync($"watcher-{watcher}", watcher % Keys, stop)),
             ReadAtIdleInstanceAsync(new Random(seed - 1), stop),
         ]);
@@ -64,7 +64,7 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, ServiceCaller id
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [ConfigChecker.Check([.. _operations], [.. _sightings], _last), LockFaultWorkload.Answers(caller, idle)];
+        [ConfigChecker.Check([.. _operations], [.. _sightings], _last), LockFaultWorkload.Responses(caller, idle)];
 
     private static string PathOf(string key) => $"/v1/config/{key}";
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -31,11 +31,11 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, ServiceCaller i
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         await Task.WhenAll(
             Enumerable
                 .Range(0, KeyedWorkers + PlainWorkers)
-                .Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over))
+                .Select(worker => WorkAsync(worker, new Random(seed + worker), stop, grace.Over))
                 .Append(ReadAtIdleInstanceAsync(new Random(seed - 1), stop))
         );
     }
@@ -56,7 +56,7 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, ServiceCaller i
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [CounterChecker.Check(_history, _last), LockFaultWorkload.Answers(caller, idle)];
+        [CounterChecker.Check(_history, _last), LockFaultWorkload.Responses(caller, idle)];
 
     private static string Keyed(int number) => $"keyed-{number}";
 

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -28,7 +28,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         await Task.WhenAll([
             .. Enumerable.Range(0, Candidates).Select(worker => CampaignAsync(new Random(seed + worker), stop)),
             .. Enumerable.Range(0, Elections).Select(election => LookAsync(election, stop)),
@@ -59,7 +59,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             TokenChecker.Check(_history),
             LeaseChecker.Check(_history, TimeSpan.MaxValue),
             CheckSightings(),
-            LockFaultWorkload.Answers(caller),
+            LockFaultWorkload.Responses(caller),
         ];
 
     private static string PathOf(int election) => string.Create(CultureInfo.InvariantCulture, $"/v1/elections/election-{election}");

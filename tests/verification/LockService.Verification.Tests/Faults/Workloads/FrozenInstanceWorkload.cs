@@ -1,8 +1,8 @@
 using System.Globalization;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Directed;
 using LockService.Verification.Tests.Faults.Nemeses;
-using LockService.Testing.Histories;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -49,7 +49,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         return true;
     }
 
-    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) => [WorkChecker.Check(_history), LockFaultWorkload.Answers(caller)];
+    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) => [WorkChecker.Check(_history), LockFaultWorkload.Responses(caller)];
 
     private static string PathOf(int group) => string.Create(CultureInfo.InvariantCulture, $"/v1/groups/group-{group}");
 

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using LockService.Testing;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Directed;
 using LockService.Verification.Tests.Faults.Nemeses;
-using LockService.Testing;
-using LockService.Testing.Histories;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 

@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 

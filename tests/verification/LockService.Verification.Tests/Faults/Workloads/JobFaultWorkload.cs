@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using LockService.Verification.Tests.Faults.Clusters;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -48,8 +48,8 @@ internal sealed class LockFaultWorkload : IWorkload
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
-        await _clients.RunAsync(stop, patience.Over);
+        using var grace = new GracePeriod(stop);
+        await _clients.RunAsync(stop, grace.Over);
     }
 
     public Task<bool> HasSettledAsync() => AreFreeAsync(_caller, _clients.Names);
@@ -63,13 +63,13 @@ internal sealed class LockFaultWorkload : IWorkload
             _logs?.Check(_history) ?? ServerLogs.None,
             _logs?.CheckReplay() ?? ServerLogs.None,
             Fence(_clients),
-            Answers(_caller),
+            Responses(_caller),
         ];
 
     /// <summary>Reports the responses that violated the API contract.</summary>
-    internal static CheckReport Answers(params ServiceCaller[] callers) =>
+    internal static CheckReport Responses(params ServiceCaller[] callers) =>
         new(
-            "answers",
+            "responses",
             [.. callers.SelectMany(caller => caller.Unexpected)],
             new Dictionary<string, double> { ["operations"] = callers.Sum(caller => caller.Operations) }
         );

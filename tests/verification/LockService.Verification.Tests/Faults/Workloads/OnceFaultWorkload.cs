@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -34,8 +34,8 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
-        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)));
+        using var grace = new GracePeriod(stop);
+        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, grace.Over)));
     }
 
     /// <summary>Deletes the values, which also ends any remaining loader's lease.</summary>
@@ -58,7 +58,7 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
         [
             new OnceChecker([.. _turns], [.. _reads], [.. _removals]).Check(drift: 0, early: s_apart, late: null),
-            LockFaultWorkload.Answers(caller),
+            LockFaultWorkload.Responses(caller),
         ];
 
     private static string PathOf(int value) => string.Create(CultureInfo.InvariantCulture, $"/v1/once/value-{value}");

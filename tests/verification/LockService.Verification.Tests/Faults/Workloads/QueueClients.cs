@@ -27,7 +27,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     /// <summary>Runs until cancelled, and then until the queue is empty or the grace period ends.</summary>
     internal async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         using var drained = new CancellationTokenSource();
         // Only a rejection may cause a dead letter, and a short backoff lets the queue drain soon.
         await caller.SettleAsync(
@@ -40,20 +40,18 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 maxBackoffMs = 500,
             },
             $"{name}-settings",
-            patience.Over,
+            grace.Over,
             HttpMethod.Put
         );
         Task watching = WatchAsync(drained.Token);
         Task[] consumers =
         [
-            .. Enumerable
-                .Range(0, Consumers)
-                .Select(consumer => ConsumeAsync(new Random(seed - consumer - 1), drained.Token, patience.Over)),
+            .. Enumerable.Range(0, Consumers).Select(consumer => ConsumeAsync(new Random(seed - consumer - 1), drained.Token, grace.Over)),
         ];
         await Task.WhenAll(
-            Enumerable.Range(0, Producers).Select(producer => ProduceAsync(producer, new Random(seed + producer), stop, patience.Over))
+            Enumerable.Range(0, Producers).Select(producer => ProduceAsync(producer, new Random(seed + producer), stop, grace.Over))
         );
-        while (await LengthAsync() != 0 && !patience.Over.IsCancellationRequested)
+        while (await LengthAsync() != 0 && !grace.Over.IsCancellationRequested)
         {
             await PauseAsync(200);
         }

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -32,5 +32,5 @@ internal sealed class QueueFaultWorkload : IWorkload
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [.. _queues.Select(queue => queue.Check()), LockFaultWorkload.Answers(_caller)];
+        [.. _queues.Select(queue => queue.Check()), LockFaultWorkload.Responses(_caller)];
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -36,8 +36,8 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
-        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)));
+        using var grace = new GracePeriod(stop);
+        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, grace.Over)));
     }
 
     /// <summary>Always true, because rate limits have no holders or waiters to clean up.</summary>
@@ -54,7 +54,7 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
                         s_apart
                     )
             ),
-            LockFaultWorkload.Answers(caller),
+            LockFaultWorkload.Responses(caller),
         ];
 
     private static string NameOf(int limit) => string.Create(CultureInfo.InvariantCulture, $"limit-{limit}");

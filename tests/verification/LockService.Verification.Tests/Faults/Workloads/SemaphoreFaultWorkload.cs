@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -28,16 +28,16 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         var random = new Random(seed);
         foreach (string name in s_names)
         {
-            await SetAsync(random, name, patience.Over);
+            await SetAsync(random, name, grace.Over);
         }
 
         await Task.WhenAll([
-            .. Enumerable.Range(1, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)),
-            ChangeAsync(random, stop, patience.Over),
+            .. Enumerable.Range(1, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, grace.Over)),
+            ChangeAsync(random, stop, grace.Over),
         ]);
     }
 
@@ -61,7 +61,7 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
             logs?.Check(_history, _changes) ?? ServerLogs.None,
             TokenChecker.Check(_history),
             LeaseChecker.Check(_history, TimeSpan.MaxValue),
-            LockFaultWorkload.Answers(caller),
+            LockFaultWorkload.Responses(caller),
         ];
 
     private static string PathOf(string name) => $"/v1/semaphores/{name}";

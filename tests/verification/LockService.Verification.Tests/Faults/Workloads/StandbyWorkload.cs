@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using LockService.Client;
+using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Directed;
 using LockService.Verification.Tests.Faults.Nemeses;
-using LockService.Testing.Histories;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -29,7 +29,7 @@ internal sealed class StandbyWorkload(FaultCluster cluster, long start) : IWorkl
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         await Task.WhenAll(cluster.Instances.Select(RepeatAsync));
 
         async Task RepeatAsync(Instance first)
@@ -37,7 +37,7 @@ internal sealed class StandbyWorkload(FaultCluster cluster, long start) : IWorkl
             Instance fallback = cluster.Instances[(first.Number + 1) % cluster.Instances.Count];
             while (!stop.IsCancellationRequested)
             {
-                await HandOverAsync(first, fallback, _ => Nemesis.HoldAsync(s_hold, stop), patience.Over);
+                await HandOverAsync(first, fallback, _ => Nemesis.HoldAsync(s_hold, stop), grace.Over);
             }
         }
     }

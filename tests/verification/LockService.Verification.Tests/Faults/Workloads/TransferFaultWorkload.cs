@@ -1,6 +1,6 @@
 using System.Globalization;
-using LockService.Verification.Tests.Faults.Nemeses;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Nemeses;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 
@@ -29,13 +29,13 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var patience = new Patience(stop);
+        using var grace = new GracePeriod(stop);
         object[] begin = [Set(Counter, 0), .. Enumerable.Range(0, Accounts).Select(account => Set(NameOf(account), Beginning))];
-        SettledReply begun = await caller.SettleAsync(0, "/v1/transactions", new { then = begin }, "transfers-begin", patience.Over);
+        SettledReply begun = await caller.SettleAsync(0, "/v1/transactions", new { then = begin }, "transfers-begin", grace.Over);
         if (caller.Judge(begun.Reply, "The first transaction") == CallOutcome.Done)
         {
             await Task.WhenAll(
-                Enumerable.Range(0, Payers + Readers).Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over))
+                Enumerable.Range(0, Payers + Readers).Select(worker => WorkAsync(worker, new Random(seed + worker), stop, grace.Over))
             );
         }
     }
@@ -51,7 +51,7 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         [
             TransferChecker.Check(_transfers, Accounts, Accounts * Beginning),
             CounterChecker.Check(_history, _last),
-            LockFaultWorkload.Answers(caller),
+            LockFaultWorkload.Responses(caller),
         ];
 
     private static string NameOf(int account) => string.Create(CultureInfo.InvariantCulture, $"account-{account}");

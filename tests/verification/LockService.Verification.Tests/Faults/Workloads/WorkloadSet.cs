@@ -1,5 +1,5 @@
-using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Testing.Histories;
+using LockService.Verification.Tests.Faults.Clusters;
 
 namespace LockService.Verification.Tests.Faults.Workloads;
 

@@ -12,7 +12,7 @@ namespace LockService.Simulation.Machines;
 /// </para>
 /// </remarks>
 /// <param name="random">Decides when pending thread-pool work is delayed.</param>
-internal sealed class Agenda(Random random) : IThreadPoolWorkItem
+internal sealed class Scheduler(Random random) : IThreadPoolWorkItem
 {
     /// <summary>
     /// A step may overtake pending thread-pool work (see <see cref="Lag"/>) only if the step is due within this many ticks.

@@ -7,22 +7,22 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LockService.Recipes.Testing;
 
 /// <summary>Three service instances on one ZooKeeper server, each behind its own fault-injecting proxy.</summary>
-internal sealed class Site : IAsyncDisposable
+internal sealed class ProxiedCluster : IAsyncDisposable
 {
     internal const int Instances = 3;
 
     private readonly TestServer _server;
-    private readonly SiteInstance[] _instances;
+    private readonly ClusterInstance[] _instances;
     private readonly List<Task> _ending = [];
 
-    internal Site(TestServer server)
+    internal ProxiedCluster(TestServer server)
     {
         _server = server;
-        _instances = [.. Enumerable.Range(0, Instances).Select(_ => new SiteInstance(new ZooKeeperProxy(server.Port)))];
+        _instances = [.. Enumerable.Range(0, Instances).Select(_ => new ClusterInstance(new ZooKeeperProxy(server.Port)))];
     }
 
     /// <summary>The instance that currently occupies a slot.</summary>
-    internal SiteInstance this[int index] => Volatile.Read(ref _instances[index % Instances]);
+    internal ClusterInstance this[int index] => Volatile.Read(ref _instances[index % Instances]);
 
     /// <summary>Drops an instance's connection: before its next write, before its next reply, or immediately.</summary>
     internal void Disturb(int index, Random random)
@@ -45,8 +45,8 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>Replaces an instance with a new one behind the same proxy. The old one shuts down gracefully.</summary>
     internal void Replace(int index)
     {
-        SiteInstance old = this[index];
-        Volatile.Write(ref _instances[index], new SiteInstance(old.Proxy));
+        ClusterInstance old = this[index];
+        Volatile.Write(ref _instances[index], new ClusterInstance(old.Proxy));
         _ending.Add(old.EndAsync());
     }
 
@@ -60,9 +60,9 @@ internal sealed class Site : IAsyncDisposable
     /// </param>
     internal void Kill(int index, bool closesConnections)
     {
-        SiteInstance old = this[index];
+        ClusterInstance old = this[index];
         old.Die(closesConnections);
-        Volatile.Write(ref _instances[index], new SiteInstance(new ZooKeeperProxy(_server.Port)));
+        Volatile.Write(ref _instances[index], new ClusterInstance(new ZooKeeperProxy(_server.Port)));
         _ending.Add(old.EndAsync());
     }
 
@@ -76,9 +76,9 @@ internal sealed class Site : IAsyncDisposable
     }
 }
 
-/// <summary>One instance of a <see cref="Site"/>.</summary>
+/// <summary>One instance of a <see cref="ProxiedCluster"/>.</summary>
 /// <param name="proxy">The proxy between the instance and ZooKeeper.</param>
-internal sealed class SiteInstance(ZooKeeperProxy proxy)
+internal sealed class ClusterInstance(ZooKeeperProxy proxy)
 {
     private readonly TaskCompletionSource _death = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Coordination _instance = new(
@@ -98,9 +98,9 @@ internal sealed class SiteInstance(ZooKeeperProxy proxy)
     /// <exception cref="OutcomeUnknownException">The outcome is unknown, or the instance died before it responded.</exception>
     internal async Task<T> CallAsync<T>(Func<QueueRecipe, Task<T>> call)
     {
-        Task<T> answer = call(_instance.Queues);
-        return await Task.WhenAny(answer, _death.Task) == answer
-            ? await answer
+        Task<T> response = call(_instance.Queues);
+        return await Task.WhenAny(response, _death.Task) == response
+            ? await response
             : throw new OutcomeUnknownException("The instance is dead.");
     }
 

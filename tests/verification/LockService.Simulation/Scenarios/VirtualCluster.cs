@@ -13,10 +13,10 @@ namespace LockService.Simulation.Scenarios;
 /// The environment of a test in virtual time (see <see cref="Scenario"/>): a simulated ZooKeeper server and instances of the service. The
 /// only faults are the ones that the test injects.
 /// </summary>
-internal sealed class VirtualSite
+internal sealed class VirtualCluster
 {
     private readonly Random _random = new(1);
-    private readonly Agenda _agenda;
+    private readonly Scheduler _scheduler;
     private readonly Machine _machine;
     private readonly SimulatedServer _server;
     private readonly Journal? _journal;
@@ -24,13 +24,13 @@ internal sealed class VirtualSite
     private readonly List<Coordination> _started = [];
 
     /// <param name="journal">Receives the journal, or null for none.</param>
-    internal VirtualSite(TextWriter? journal)
+    internal VirtualCluster(TextWriter? journal)
     {
         RandomSource.Seeded = _random;
-        _agenda = new Agenda(_random) { Idle = () => _sessions.ForEach(session => session.Write()) };
-        _journal = journal is null ? null : new Journal(_agenda, journal);
-        _machine = new Machine(_agenda, _random);
-        _server = new SimulatedServer(_agenda, _random, new EmbeddedStoreOptions(), lag: null, isWitnessed: false);
+        _scheduler = new Scheduler(_random) { Idle = () => _sessions.ForEach(session => session.Write()) };
+        _journal = journal is null ? null : new Journal(_scheduler, journal);
+        _machine = new Machine(_scheduler, _random);
+        _server = new SimulatedServer(_scheduler, _random, new EmbeddedStoreOptions(), lag: null, isWitnessed: false);
         Observer = Open(new ZooKeeperOptions { Servers = ConnectString.Parse("observed"), Clock = Clock }, NewNetwork(), "observer");
     }
 
@@ -38,7 +38,7 @@ internal sealed class VirtualSite
     internal TimeProvider Clock => _machine.Clock;
 
     /// <summary>The virtual time since the test began.</summary>
-    internal TimeSpan Now => new(_agenda.Now);
+    internal TimeSpan Now => new(_scheduler.Now);
 
     /// <summary>A separate ZooKeeper client, for inspecting znodes directly.</summary>
     internal ZooKeeperClient Observer { get; }
@@ -65,7 +65,7 @@ internal sealed class VirtualSite
     internal Task PassAsync(TimeSpan time) => Task.Delay(time, Clock);
 
     /// <summary>Creates a network on which the test can inject faults.</summary>
-    internal VirtualNetwork NewNetwork() => new(_agenda);
+    internal VirtualNetwork NewNetwork() => new(_scheduler);
 
     /// <summary>Returns the default settings, for a test that constructs an instance itself.</summary>
     /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
@@ -115,8 +115,8 @@ internal sealed class VirtualSite
         return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, runsBackgroundTasks: false);
     }
 
-    internal Task RunAsync(Func<VirtualSite, Task> scenario) =>
-        _agenda.RunAsync(async () =>
+    internal Task RunAsync(Func<VirtualCluster, Task> scenario) =>
+        _scheduler.RunAsync(async () =>
         {
             await scenario(this);
             foreach (Coordination instance in _started)

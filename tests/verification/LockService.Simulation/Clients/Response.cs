@@ -5,7 +5,7 @@ namespace LockService.Simulation.Clients;
 /// <summary>A response as an HTTP client would see it.</summary>
 /// <param name="Status">The HTTP status that the API would return, or 0 if no response arrived.</param>
 /// <param name="Value">The response's content.</param>
-internal readonly record struct Answer<T>(int Status, T? Value = default)
+internal readonly record struct Response<T>(int Status, T? Value = default)
 {
     internal const int Ok = 200;
     internal const int Held = 409;
