@@ -8,7 +8,7 @@ imagePullSecrets: []
 replicas: 2
 resources:
   # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/scaling.md#cpu.
-  requests: { cpu: 1, memory: 256Mi }
+  requests: { cpu: 250m, memory: 256Mi }
   limits: { memory: 1Gi }
 nodeSelector: {}
 tolerations: []

@@ -26,8 +26,8 @@ namespace LockService.Api.Limits;
 internal sealed class LoadShedder(Coordination coordination, TimeSpan queueTime) : IDisposable
 {
     /// <summary>
-    /// Enough to fill the batches of a warm instance, and so few that a new instance, whose code is not optimized yet, completes them in
-    /// well under a second. A limit on concurrency, unlike one on the rate, suits both.
+    /// Enough to fill the batches of an instance with spare CPU, and so few that an instance with a quarter of a CPU completes them in
+    /// under a second. A limit on concurrency, unlike one on the rate, suits both.
     /// </summary>
     internal const int Slots = 256;
 
