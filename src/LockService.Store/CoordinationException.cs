@@ -52,9 +52,6 @@ public sealed class TooManyWaitersException : CoordinationException
 
     internal TooManyWaitersException(string kind, string name, int maxWaiters, int maxBytes)
         : base($"The queue of the {kind} '{name}' is full: the limit is {maxWaiters} waiters or {maxBytes / 1024} KiB. Retry later.") { }
-
-    internal TooManyWaitersException(string message)
-        : base(message) { }
 }
 
 /// <summary>

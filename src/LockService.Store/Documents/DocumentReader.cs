@@ -215,14 +215,9 @@ internal sealed class DocumentReader(
                                 .Where(item => isLast || ResourceName.Order.Compare(item.Name, listed[^1]) <= 0)
                                 .OrderBy(item => item.Name, ResourceName.Order),
                         ];
-                        if (found.Count >= page.ReadAtOnce || isLast)
+                        if (found.Count >= page.ReadAtOnce || isLast || fitting is not null)
                         {
-                            return page.Cut(found, item => item.Name);
-                        }
-
-                        if (fitting is not null)
-                        {
-                            return page.Cut(found, item => item.Name, endsAt: listed[^1]);
+                            return page.Cut(found, item => item.Name, endsAt: isLast ? null : listed[^1]);
                         }
 
                         // Some names belong to removed, unreadable or newer documents, so the page is not full yet. Read more names.

@@ -66,8 +66,6 @@ internal sealed class StoreLimits(CoordinationOptions options)
     /// <summary>Whether each account is limited to a share of less than 100 % of the service-wide limits.</summary>
     internal bool HasShares => _options.CallerSharePercent < 100;
 
-    internal int SharePercent => _options.CallerSharePercent;
-
     private bool IsEmbedded => _options.InProcess is not null;
 
     private long MemoryBytes => _options.ZooKeeperMegabytes * 1024L * 1024;

@@ -11,14 +11,8 @@ internal sealed record DirectoryListing(IReadOnlyList<string> Names, NodeData Di
     internal const int Parts = 2;
 
     /// <summary>
-    /// The zxid of the last creation or deletion of a child (pzxid). If it equals a child's creation zxid, the children have not changed
-    /// since that child was created.
-    /// </summary>
-    internal long ChildrenZxid => Directory.Stat.ChildrenZxid;
-
-    /// <summary>
-    /// Adds a listing to a batch. The stat is read after the names on purpose: if its <see cref="ChildrenZxid"/> is still a value that the
-    /// caller knew before, no child was created or deleted until after the names were read.
+    /// Adds a listing to a batch. The stat is read after the names on purpose: if its <see cref="Stat.ChildrenZxid"/> is still a value
+    /// that the caller knew before, no child was created or deleted until after the names were read.
     /// </summary>
     internal static void AddTo(ReadBatch batch, string path) => batch.GetChildren(path).GetData(path);
 

@@ -10,9 +10,6 @@ namespace LockService.Store.Reads;
 /// </summary>
 internal sealed class StoreReader(SessionManager sessions, RetryPipelines retries, CoordinationOptions options, TimeProvider clock)
 {
-    /// <summary>Creates a token source that is cancelled after the time allowed for a request's ZooKeeper calls.</summary>
-    internal CancellationTokenSource NewDeadline() => new(options.StoreDeadline, clock);
-
     /// <summary>Translates a permanent rejection by ZooKeeper, such as an ACL error, into the exception that callers see.</summary>
     internal static StoreUnavailableException Unavailable(RequestRejectedException rejection) =>
         new($"ZooKeeper rejected the request: {rejection.Code}.", rejection);

@@ -53,7 +53,7 @@ internal abstract class TransactionParticipant(string resource)
 
     /// <summary>Loads the data of <see cref="Nodes"/>, null for a missing znode, and discards the previous attempt's decision.</summary>
     /// <exception cref="WrongKindException">A znode holds data that is not of this resource's kind.</exception>
-    internal virtual Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) => Task.CompletedTask;
+    internal abstract Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline);
 
     /// <summary>Adds the staged changes to the write, or a version check if the resource was only read.</summary>
     internal abstract void AddTo(AtomicWrite write);

@@ -20,8 +20,6 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </remarks>
 internal sealed class LeaseDirectory(string root, LeaseKind kind, DocumentDirectory<LeaseDocument?, bool> documents, LeasePolicy policy)
 {
-    internal LeaseKind Kind => kind;
-
     internal DocumentDirectory<LeaseDocument?, bool> Documents => documents;
 
     internal LeaseResource this[string name]

@@ -62,11 +62,6 @@ internal sealed class EnqueueBatch(
     /// <summary>Whether the write stores a deduplication key at this path.</summary>
     internal bool StoresKey(string path) => _keys.ContainsKey(path);
 
-    /// <summary>How many of a request's messages would be stored, because they are not duplicates.</summary>
-    internal int CountNew(PendingEnqueue request) =>
-        request.Messages.Count(message => message.DeduplicationKey is null)
-        + request.KeyPaths(tree).Distinct().Count(key => OriginalOf(key) is null);
-
     /// <summary>Adds a request and sets its <see cref="PendingEnqueue.Results"/>.</summary>
     /// <returns>False if the queue is full, in which case nothing was added.</returns>
     internal bool TryAdd(PendingEnqueue request)
@@ -147,6 +142,11 @@ internal sealed class EnqueueBatch(
             request.Record?.AddTo(write, QueueOutcome.OfEnqueue(request.Results));
         }
     }
+
+    /// <summary>How many of a request's messages would be stored, because they are not duplicates.</summary>
+    private int CountNew(PendingEnqueue request) =>
+        request.Messages.Count(message => message.DeduplicationKey is null)
+        + request.KeyPaths(tree).Distinct().Count(key => OriginalOf(key) is null);
 
     /// <summary>Assigns the next number to a message, unless it is a duplicate.</summary>
     private EnqueueResult Number(NewMessage message, string? account)

@@ -33,9 +33,6 @@ internal sealed class EnqueueParticipant(EnqueueBatcher batcher, CachedQueue que
         return request;
     }
 
-    /// <inheritdoc cref="EnqueueBatch.CountNew"/>
-    internal int CountNew(PendingEnqueue request) => _batch.CountNew(request);
-
     /// <summary>Adds messages from <see cref="Prepare"/> to the transaction's current attempt, and assigns their ids.</summary>
     /// <returns>False if the queue is full.</returns>
     internal bool TryEnqueue(PendingEnqueue request) => _batch.TryAdd(request);
