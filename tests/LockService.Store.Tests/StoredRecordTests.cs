@@ -113,6 +113,7 @@ public sealed class StoredRecordTests
 
         Assert.NotNull(first.UnknownFields);
         Assert.Equal(first, second);
+        Assert.Equal(first.GetHashCode(), second.GetHashCode());
         Assert.NotEqual(first, second with { Account = "another" });
     }
 

@@ -38,4 +38,19 @@ public sealed class MemberLeasesTests
             Assert.True(await removing);
             Assert.Empty((await near.GetAsync("g", new GroupCondition(), default)).Members);
         });
+
+    [Fact]
+    public Task Retried_removal_with_the_same_key_succeeds_and_does_not_remove_the_member_that_has_rejoined() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (GroupRecipe first, GroupRecipe second) = (cluster.Start().Groups, cluster.Start().Groups);
+            await TestGroups.JoinedAsync(first, "a");
+            Assert.True(await first.RemoveAsync("g", "a", TestKeys.Request("k")));
+            Assert.True(await first.RemoveAsync("g", "a", TestKeys.Request("k")));
+            await TestGroups.JoinedAsync(first, "a");
+
+            Assert.True(await second.RemoveAsync("g", "a", TestKeys.Request("k")));
+
+            Assert.Single((await second.GetAsync("g", new GroupCondition(), default)).Members);
+        });
 }

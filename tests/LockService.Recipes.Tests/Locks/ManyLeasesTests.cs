@@ -6,6 +6,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Locks;
@@ -194,6 +195,23 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
 
             Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, default)).Renewed.Count);
+        });
+
+    [Fact]
+    public Task Batch_with_rejected_writes_is_reported_as_not_applied_only_if_no_lease_was_renewed() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            string denied = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default))).LeaseId;
+            string allowed = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId;
+            string node = Assert.Single(await cluster.Observer.ContendersAsync("a"));
+            await cluster.Observer.AllowOnlyAsync($"/lockservice/locks/a/{node}", Permissions.Read);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.RenewAsync([denied, "unknown"], 2 * s_long, default));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => instance.Leases.RenewAsync([denied, allowed], 2 * s_long, default));
+
+            Assert.Equal(s_long, (await instance.Locks.GetLeaseAsync(denied, default))!.Ttl);
+            Assert.Equal(2 * s_long, (await instance.Locks.GetLeaseAsync(allowed, default))!.Ttl);
         });
 
     private static async Task<string> LockAsync(TestInstance instance, string name) =>

@@ -154,6 +154,5 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     }
 
     /// <summary>Restricts a znode to the given permissions. Admin is kept so that the test can restore them.</summary>
-    private async Task AllowAsync(string path, Permissions permissions) =>
-        await _instances.Observer.SetAclAsync(path, [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
+    private async Task AllowAsync(string path, Permissions permissions) => await _instances.Observer.AllowOnlyAsync(path, permissions);
 }

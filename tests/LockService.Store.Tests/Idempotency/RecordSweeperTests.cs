@@ -230,6 +230,26 @@ public sealed class RecordSweeperTests
             Assert.Equal((0, 0), await TotalsAsync(cluster));
         });
 
+    [Fact]
+    public Task Record_that_is_deleted_directly_in_ZooKeeper_leaves_the_totals_and_the_others_still_expire() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await IncrementAsync(instance, "deleted");
+            await IncrementAsync(instance, "kept");
+            await cluster.PassAsync(s_maxLateness);
+            Assert.Equal(2, (await TotalsAsync(cluster)).Count);
+
+            KeyedRequest key = Key("deleted");
+            await cluster.Observer.DeleteAsync($"{Records}/{key.Shard}/{key.Digest}", -1);
+
+            await cluster.PassAsync(s_maxLateness);
+            Assert.Equal(1, (await TotalsAsync(cluster)).Count);
+            await cluster.PassAsync(s_retention);
+            Assert.Equal(0, await CountAsync(cluster));
+            Assert.Equal((0, 0), await TotalsAsync(cluster));
+        });
+
     private static RecordSweeper NewSweeper(Coordination instance, TimeProvider clock) =>
         new(
             instance.Get<StoreReader>(),

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -6,7 +7,7 @@ using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>Tests from when <see cref="SessionManager"/> counts an outage.</summary>
+/// <summary>Tests from when <see cref="SessionManager"/> counts an outage, and which servers it uses.</summary>
 public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
@@ -31,5 +32,28 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
         proxy.Resume();
 
         await Eventually.TrueAsync("the outage is counted", () => sessions.Outages.Total - before > TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>The ensemble's configuration lists only plaintext ports, where a TLS handshake would fail.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Servers_from_the_configuration_get_the_port_of_the_connect_string_with_TLS()
+    {
+        using var authority = new CertificateAuthority();
+        using X509Certificate2 certificate = authority.IssueClient("service");
+        await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(
+            new ZooKeeperServerOptions { Authority = authority }
+        );
+        int port = (await ensemble.LeaderAsync()).SecurePort;
+        var options = new CoordinationOptions
+        {
+            ZooKeeper = ConnectString.Parse($"localhost:{port}"),
+            Tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ClientCertificate = certificate },
+        };
+
+        await using var sessions = SessionManager.Connect(options, TimeProvider.System, NullLoggerFactory.Instance);
+
+        await Eventually.TrueAsync("the configuration has been read", () => sessions.Current.Servers.Count > 1);
+        Assert.Equal([$"127.0.0.1:{port}", $"localhost:{port}"], sessions.Current.Servers.Select(server => $"{server}").Order());
     }
 }

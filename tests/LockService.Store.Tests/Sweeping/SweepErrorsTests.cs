@@ -82,5 +82,5 @@ public sealed class SweepErrorsTests
     }
 
     private static async Task AllowAsync(VirtualCluster cluster, string name, Permissions permissions) =>
-        await cluster.Observer.SetAclAsync($"/lockservice/locks/{name}", [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
+        await cluster.Observer.AllowOnlyAsync($"/lockservice/locks/{name}", permissions);
 }

@@ -3,6 +3,7 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Deadlocks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.ZooKeeper;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Xunit;
@@ -123,6 +124,24 @@ public sealed class BlockingHoldersTests
                 Assert.All(results, result => Assert.IsType<AcquireResult.Held>(result));
                 await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
             }
+        });
+
+    [Fact]
+    public Task Lock_that_an_ACL_hides_is_left_out_of_the_report() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            foreach (string name in (string[])["hidden", "visible"])
+            {
+                await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_holder, default));
+                Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync(name, s_holder, default));
+            }
+
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
+            Assert.Equal(2, (await instance.Locks.GetBlockingAsync(default)).Count);
+            await cluster.Observer.AllowOnlyAsync("/lockservice/locks/hidden", Permissions.Write);
+
+            Assert.Equal("visible", Assert.Single(await instance.Locks.GetBlockingAsync(default)).Name);
         });
 
     private static Lessor LessorOf(Coordination instance, string kind) =>

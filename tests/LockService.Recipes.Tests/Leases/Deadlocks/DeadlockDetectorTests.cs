@@ -2,6 +2,7 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Deadlocks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases.Deadlocks;
@@ -147,6 +148,23 @@ public sealed class DeadlockDetectorTests
                 await instance.Locks.ReleaseAsync(two, second.LeaseId);
                 await TestInstances.GrantedAsync(next);
             }
+        });
+
+    [Fact]
+    public Task Lock_that_an_ACL_hides_is_left_out_of_the_graph() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using Coordination instance = cluster.StartWithoutSweeps();
+            foreach (string name in (string[])["hidden", "visible"])
+            {
+                await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, For("a"), default));
+                _ = instance.Locks.AcquireAsync(name, For("b", seconds: 60), default);
+            }
+
+            await cluster.PassAsync(s_moment);
+            await cluster.Observer.AllowOnlyAsync("/lockservice/locks/hidden", Permissions.Write);
+
+            Assert.Equal("visible", Assert.Single((await instance.Locks.GetWaitsAsync(_ => true, default)).Waits).Lock);
         });
 
     private static AcquireOptions For(string owner, int seconds = 0) =>

@@ -54,4 +54,23 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
 
             Assert.Equal(member.FencingToken, Assert.Single(await revoked.ReadAsync(s_second, default)).FencingToken);
         });
+
+    [Fact]
+    public Task Revocation_during_a_connection_loss_is_reported_by_a_resync_and_later_ones_by_their_tokens() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            (Coordination listening, Coordination other) = (cluster.Start(network: network), cluster.Start());
+            await TestInstances.GrantedAsync(other.Locks.AcquireAsync("missed", s_hourTry, default));
+            LeaseGrant later = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("later", s_hourTry, default));
+            using Subscription<RevokedLease> revoked = await listening.Leases.ListenToRevokedAsync(null, default);
+            Assert.True(Assert.Single(await revoked.ReadAsync(s_second, default)).IsResync);
+
+            NetworkFaults.Disconnect(network, s_second);
+            await other.Locks.ForceReleaseAsync("missed", s_break);
+
+            Assert.True(Assert.Single(await revoked.ReadAsync(10 * s_second, default)).IsResync);
+            await other.Locks.ForceReleaseAsync("later", s_break);
+            Assert.Equal(later.FencingToken, Assert.Single(await revoked.ReadAsync(s_second, default)).FencingToken);
+        });
 }

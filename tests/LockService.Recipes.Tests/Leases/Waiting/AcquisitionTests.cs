@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
@@ -230,5 +231,25 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await other.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin" });
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => asking);
+        });
+
+    [Fact]
+    public Task Cancelled_waiter_is_forgotten_although_its_cleanup_is_abandoned() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_hourTry, default));
+            using var leaving = new CancellationTokenSource();
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, leaving.Token);
+            await cluster.PassAsync(s_moment);
+            Assert.Single(instance.Get<LocalWaiters>().All);
+
+            // No retry can remove a waiter from a document that cannot be parsed, so the cleanup is abandoned at once.
+            await cluster.Observer.SetDataAsync("/lockservice/locks/l", "garbage"u8.ToArray(), -1);
+            await leaving.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            await cluster.PassAsync(s_second);
+            Assert.Empty(instance.Get<LocalWaiters>().All);
         });
 }

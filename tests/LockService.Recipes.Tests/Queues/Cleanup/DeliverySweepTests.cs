@@ -3,6 +3,7 @@ using LockService.Recipes.Queues.Cleanup;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Instances;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Testing.TestMessages;
@@ -90,5 +91,35 @@ public sealed class DeliverySweepTests
             }
 
             Assert.Empty(await cluster.Start().Queues.DequeueAsync("q", 1, 48 * s_second, s_hour, default));
+        });
+
+    /// <summary>A sweep re-reads the tracked delays of only 20 segments. In the others it must still find untracked delays.</summary>
+    [Fact]
+    public Task First_sweep_takes_over_a_delay_beyond_the_first_20_segments() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using (Coordination dead = cluster.StartWithoutSweeps())
+            {
+                dead.Get<SharedClock>().Start(() => true);
+                await dead.Queues.EnqueueAsync("q", [Message(1) with { Delay = 10 * s_second }], null, default);
+            }
+
+            // Empty segments of the highest priority stand in for 20,000 delivered messages.
+            var queue = new QueueNodes(cluster.Observer, "q");
+            QueueTree tree = (await queue.TreeAsync())!.Value;
+            for (int i = 0; i < 20; i++)
+            {
+                await cluster.Observer.CreateAsync(tree.Segment(QueueFolder.Deliveries, new SegmentName(Priority: 9, i)));
+            }
+
+            await using Coordination other = cluster.StartWithoutSweeps();
+            other.Get<SharedClock>().Start(() => true);
+
+            await other.Get<DeliverySweep>().SweepAsync(default);
+
+            await cluster.PassAsync(9 * s_second);
+            Assert.Equal(0, await queue.CountAsync(QueueFolder.Returned));
+            await cluster.PassAsync(s_second + s_late);
+            Assert.Equal(1, await queue.CountAsync(QueueFolder.Returned));
         });
 }

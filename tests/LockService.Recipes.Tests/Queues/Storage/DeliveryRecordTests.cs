@@ -7,7 +7,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Storage;
 
-/// <summary>Tests the history of deliveries that <see cref="DeliveryRecord"/> keeps for a message.</summary>
+/// <summary>Tests the history of deliveries that <see cref="DeliveryRecord"/> keeps for a message, and what it shows in logs.</summary>
 public sealed class DeliveryRecordTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
@@ -83,4 +83,14 @@ public sealed class DeliveryRecordTests
             SeenMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, CancellationToken.None))!.Items[0];
             Assert.Equal([null, null, null, null, reason], first.Deliveries.Select(delivery => delivery.Reason));
         });
+
+    [Fact]
+    public void Text_of_a_lease_id_and_of_its_record_omits_the_secret()
+    {
+        var id = DeliveryId.New("incarnation", new MessageName(Priority: 0, Number: 7, ExpiresAt: 0));
+        var record = DeliveryRecord.Leased(before: null, id, s_lease, owner: null, wallMs: 0);
+
+        Assert.Equal(id.Secret, record.Secret);
+        Assert.DoesNotContain(id.Secret, $"{id} {record}", StringComparison.Ordinal);
+    }
 }
