@@ -210,7 +210,7 @@ internal sealed class DequeueLoop(
         int conflicts = 0;
         window.CatchUp();
 
-        // Dequeues do not conflict with enqueues, whose turns are for the pointer itself.
+        // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
         using Turn turn = turns.Begin(queue.Pointer + ResourceName.Reserved);
         await WaitForTurnAsync(turn);
         while (await FindReadyAsync(requests, search) is (VersionedTail tail, List<ReadyMessage> ready))
@@ -228,7 +228,8 @@ internal sealed class DequeueLoop(
             if (result == LeasingResult.Leased)
             {
                 turn.OnCommitted();
-                return ready.Count == CountWanted(requests) || taken.Count < ready.Count;
+                bool mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
+                return mayHaveMore;
             }
 
             if (result != LeasingResult.OverLimit)
@@ -322,7 +323,8 @@ internal sealed class DequeueLoop(
         {
             // Put the messages back before loading the next segment, because a load treats every message outside the window as new.
             window.PutBack(ready);
-            search.IsRetry = search.Refresh = !await ReadAsync((client, token) => window.LoadAsync(client, priority, token));
+            bool isLoaded = await ReadAsync((client, token) => window.LoadAsync(client, priority, token));
+            search.IsRetry = search.Refresh = !isLoaded;
             return null;
         }
 

@@ -4,7 +4,7 @@ using LockService.Testing;
 namespace LockService.Integration.Tests.Interop;
 
 /// <summary>
-/// Runs external tools in the <c>Clients</c> folder of the test output, so that the files that they install, generate and compile stay out
+/// Runs external tools in the <c>Interop/Clients</c> folder of the test output, so that the files that they install, generate and compile stay out
 /// of the source tree.
 /// </summary>
 internal static class Tool
@@ -12,7 +12,7 @@ internal static class Tool
     /// <summary>Only stops a tool that hangs. It is shorter than the hang timeout in tests/run.sh, so that the failure names the tool.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(13);
 
-    private static readonly string s_folder = Path.Combine(AppContext.BaseDirectory, "Clients");
+    private static readonly string s_folder = Path.Combine(AppContext.BaseDirectory, "Interop", "Clients");
 
     private static readonly Dictionary<string, string> s_silence = new()
     {

@@ -23,7 +23,7 @@ internal static class ScenarioDebugger
 
     /// <summary>Returns the last lines of a scenario's failure message.</summary>
     internal static string Instructions(string test) =>
-        "To debug it, put these arguments into the launch profile 'scenario' of LockService.Simulation:\n"
+        "To debug it, put its name into the launch profile 'scenario' of LockService.Simulation. This command runs it alone:\n"
         + $"dotnet run --project tests/verification/LockService.Simulation --launch-profile scenario -- {Argument} {test}";
 
     /// <summary>Builds the test's project, and runs the test. A theory runs once for each row of its data.</summary>
@@ -33,7 +33,14 @@ internal static class ScenarioDebugger
     {
         if (await FindAsync(name) is not { } test)
         {
-            await Console.Error.WriteLineAsync($"Cannot load the test '{name}'. Give its full name: the namespace, class and method.");
+            await Console.Error.WriteLineAsync($"Cannot load the test '{name}'. Write it as Namespace.Class.Method, without arguments.");
+            return 2;
+        }
+
+        // A scenario's method only returns the task of Scenario.RunAsync.
+        if (test.IsDefined(typeof(AsyncStateMachineAttribute)) || test.ReturnType != typeof(Task))
+        {
+            await Console.Error.WriteLineAsync($"'{name}' is not a scenario. Debug it as an ordinary test.");
             return 2;
         }
 
@@ -68,7 +75,7 @@ internal static class ScenarioDebugger
 
         // The test projects reference this one, so building this program does not build them.
         string project = name[..endOfProject] + ProjectSuffix;
-        string configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
+        string configuration = typeof(ScenarioDebugger).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         string[] arguments = ["build", Repository.File($"tests/{project}"), "--configuration", configuration, "--verbosity", "quiet"];
         using Process build = Process.Start("dotnet", arguments);
         await build.WaitForExitAsync();
@@ -77,7 +84,7 @@ internal static class ScenarioDebugger
             return null;
         }
 
-        Assembly tests = Assembly.LoadFrom(Repository.File($"artifacts/bin/{project}/{configuration}/{project}.dll"));
+        Assembly tests = Assembly.LoadFrom(Repository.File($"artifacts/bin/{project}/{configuration.ToLowerInvariant()}/{project}.dll"));
         int endOfClass = name.LastIndexOf('.');
         return tests.GetType(name[..endOfClass])?.GetMethod(name[(endOfClass + 1)..]);
     }
