@@ -85,7 +85,7 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
                 async (service, aborted) =>
                     new Response<SemaphoreState?>(
                         Response<SemaphoreState?>.Ok,
-                        await service.Semaphores.SetAsync(name, limit, StateCondition.None, Caller.Key("set", key), aborted)
+                        await service.Semaphores.SetAsync(name, limit, StateCondition.None, Caller.Key("permits", key), aborted)
                     ),
                 repeats: repeats
             );

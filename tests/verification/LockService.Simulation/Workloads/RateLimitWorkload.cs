@@ -81,8 +81,14 @@ internal sealed class RateLimitWorkload : IWorkload
             [.. grants.Where(grant => grant.Earliest >= span.From && grant.Latest <= span.To)],
             limit.Terms,
             _cluster.Drift,
-            faults.Count == 0 && _cluster.Drift == 0 ? s_calm : s_apart
+            faults.Count == 0 && _cluster.Drift == 0 ? s_calm + ClockLag : s_apart
         );
+
+    /// <summary>
+    /// How far an instance's shared clock runs behind that of the instance that writes it. The value travels four times: in the write, the
+    /// watch event, the read and its reply.
+    /// </summary>
+    private TimeSpan ClockLag => 4 * _cluster.Distance;
 
     /// <summary>
     /// Returns the intervals in which the limit was certainly not removed. A removal resets the limit, so each interval is checked
