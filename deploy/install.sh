@@ -28,6 +28,12 @@ while [ $# -gt 0 ]; do
   shift 2
 done
 [ $# -gt 0 ] || set -- lockctl
+for program in "$@"; do
+  case $program in
+    lockctl | lockservice) ;;
+    *) fail "'$program' is not lockctl or lockservice. Options come before the programs." ;;
+  esac
+done
 
 case "$(uname -s) $(uname -m)" in
   "Linux x86_64") platform=linux-x64 ;;

@@ -13,6 +13,7 @@ public sealed class PackageTests(ServiceFixture service) : IDisposable
     private const string Script = """
         set -e
         PublishAot=false DPKG_DEB_COMPRESSOR_TYPE=none "$REPOSITORY/deploy/package.sh" --here --to packages lockctl > log || { cat log; exit 1; }
+        sh packages/install.sh --prefix "$PWD/own" lockctl --from packages 2> log || test ! -e own
         sh packages/install.sh --prefix "$PWD/own" > log
         export PATH=$PWD/own/bin:$PATH
         source own/share/bash-completion/completions/lockctl
