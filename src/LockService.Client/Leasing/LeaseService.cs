@@ -19,6 +19,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>How long disposal waits for background cleanup: enough for one failover, but not for an outage.</summary>
     private static readonly TimeSpan s_maxCleanupTime = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long an application's callback on <c>Lost</c> can delay the release of a lease that the client gives up.</summary>
+    private static readonly TimeSpan s_maxCallbackTime = TimeSpan.FromSeconds(3);
+
     /// <summary>The error codes which mean that the resource was still taken when the wait ended.</summary>
     private static readonly string[] s_timeoutCodes =
     [
@@ -182,11 +185,13 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>
     /// Releases a lease in the background, and cancels its <c>Lost</c> token, for code that kept the token but not the handle.
     /// </summary>
-    internal void Abandon(Lease lease)
-    {
-        lease.GiveUp();
-        ReleaseInBackground(() => ReleaseAsync(lease));
-    }
+    internal void Abandon(Lease lease) =>
+        ReleaseInBackground(async () =>
+        {
+            _renewals.Remove(lease);
+            await GiveUpAsync([lease]).ConfigureAwait(false);
+            await ReleaseAsync(lease).ConfigureAwait(false);
+        });
 
     /// <summary>Stops renewing a lease that another request has ended.</summary>
     internal void Forget(Lease lease)
@@ -201,9 +206,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
         IReadOnlyList<Lease> held = _renewals.RemoveAll();
         _renewals.Dispose();
         _revoked.Dispose();
+        await GiveUpAsync(held).ConfigureAwait(false);
         foreach (Lease[] part in held.Chunk(RenewLeasesRequest.MaxLeases))
         {
-            Array.ForEach(part, lease => lease.GiveUp());
             await ReleaseAsync(part).ConfigureAwait(false);
             Array.ForEach(part, lease => lease.End());
         }
@@ -215,6 +220,21 @@ internal sealed partial class LeaseService : IAsyncDisposable
         }
 
         await cleanup.WaitAsync(s_maxCleanupTime, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Cancels the work under leases that the application has not released. Tokens are cancelled on another thread, so a release that did
+    /// not wait for this could let the next holder start first.
+    /// </summary>
+    private static async Task GiveUpAsync(IReadOnlyList<Lease> leases)
+    {
+        foreach (Lease lease in leases)
+        {
+            lease.GiveUp();
+        }
+
+        var reported = Task.WhenAll(leases.Select(lease => lease.LossReported));
+        await reported.WaitAsync(s_maxCallbackTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task ReleaseAsync(Lease[] leases)
