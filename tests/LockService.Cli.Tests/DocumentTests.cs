@@ -9,7 +9,7 @@ namespace LockService.Cli.Tests;
 [Trait("Category", "Integration")]
 public sealed partial class DocumentTests : IAsyncLifetime
 {
-    private readonly ServiceFixture _service = new();
+    private readonly ServiceFixture _service = new() { HasDefaultDeadline = true };
 
     public async ValueTask InitializeAsync() => await _service.InitializeAsync();
 

@@ -14,6 +14,11 @@ public sealed class ServiceFixture : IAsyncLifetime
     /// <summary>The proxy's address, which clients connect to.</summary>
     internal Uri Address => new($"http://127.0.0.1:{Link.Port}");
 
+    /// <summary>
+    /// Whether the service keeps its default store deadline. A slow disk then causes retries, which <c>lockctl</c> reports on stderr.
+    /// </summary>
+    internal bool HasDefaultDeadline { get; init; }
+
     internal Link Link { get; private set; } = null!;
 
     internal ServiceProcess Process => _process;
@@ -54,11 +59,10 @@ public sealed class ServiceFixture : IAsyncLifetime
 
     private async Task<ServiceProcess> StartAsync()
     {
-        ServiceProcess process = await ServiceProcess.StartAsync(
-            ServiceProcess.Executable,
-            "",
-            $"--LockService:DataDirectory={_data.FullName}/data"
-        );
+        string data = $"--LockService:DataDirectory={_data.FullName}/data";
+        ServiceProcess process = HasDefaultDeadline
+            ? await ServiceProcess.StartAsync(ServiceProcess.Executable, "", data)
+            : await ServiceProcess.StartPatientAsync("", data);
         await process.ReadyAsync();
         await Eventually.TrueAsync("a write succeeds", async () =>
         {

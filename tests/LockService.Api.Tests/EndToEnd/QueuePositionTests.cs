@@ -31,11 +31,7 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         await WaitForWaitersAsync(folder, 2);
 
         broken.Close();
-        Task<Response> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(
-            path,
-            With(body, "waitMs", 60_000).ToJsonString(),
-            ("Idempotency-Key", "k")
-        );
+        Task<Response> again = RetryAsync();
         await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
             await QueueAsync(folder) is [{ IsPaused: false } first, _] && first.Node != original
         );
@@ -45,6 +41,14 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         Assert.False(behind.IsCompleted, "a waiter was served out of order");
         await ReleaseAsync(folder, granted.Text("leaseId"));
         (await Eventually.CompletesAsync("the next waiter is served", behind)).Expect(200);
+
+        // The instance may not have noticed yet that the first request's connection is closed.
+        async Task<Response> RetryAsync()
+        {
+            var caller = new Caller(Cluster[elsewhere ? 1 : 0].Http);
+            Response response = await caller.PostAsync(path, With(body, "waitMs", 60_000).ToJsonString(), ("Idempotency-Key", "k"));
+            return response.Body.Contains("idempotency-in-progress", StringComparison.Ordinal) ? await RetryAsync() : response;
+        }
     }
 
     [Fact]

@@ -42,6 +42,7 @@ public sealed class SharedZooKeeperTests(SharedZooKeeperTests.Server zooKeeper) 
         );
 
         Assert.Contains("ACL", (await service.Caller.PostAsync("/v1/locks/l/acquire")).Expect(503).Body, StringComparison.Ordinal);
+        await Eventually.TrueAsync("the cause is logged", () => ErrorsOf(service).Any());
         Assert.Contains("wrong digest password", Assert.Single(ErrorsOf(service)), StringComparison.Ordinal);
     }
 

@@ -172,11 +172,14 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task Ttl_is_capped_by_the_maximum_hold_time()
     {
+        long start = TimeProvider.System.GetTimestamp();
         Response granted = (await AcquireAsync("""{"ttlMs":90000,"maxHoldMs":50000}""")).Expect(200);
+        long tookMs = (long)Math.Ceiling(TimeProvider.System.GetElapsedTime(start).TotalMilliseconds);
 
         Response renewed = await fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""");
 
-        Assert.Equal(50_000, granted.Number("ttlMs"));
+        // A slow grant is renewed before it is returned, and then has only the rest of its hold time.
+        Assert.InRange(granted.Number("ttlMs"), 50_000 - tookMs, 50_000);
         Assert.InRange(renewed.Expect(200).Number("ttlMs"), 1, 50_000);
     }
 

@@ -13,8 +13,9 @@ public sealed class CounterCommandTests(ServiceFixture service)
     {
         await using LockServiceClient client = service.NewClient();
 
-        Assert.InRange((await ExpiresInAfterAsync("counter increment expiring --ttl 1h"))!.Value, 1, 3_600_000);
-        Assert.InRange((await ExpiresInAfterAsync("counter set expiring 5 --ttl 1d"))!.Value, 3_600_001, 86_400_000);
+        // The shared clock stands still during a stall, and a TTL that starts then is longer by that time.
+        Assert.InRange((await ExpiresInAfterAsync("counter increment expiring --ttl 1h"))!.Value, 3_000_000, 3_660_000);
+        Assert.InRange((await ExpiresInAfterAsync("counter set expiring 5 --ttl 1d"))!.Value, 85_800_000, 86_460_000);
         Assert.Null(await ExpiresInAfterAsync("counter set expiring 5"));
 
         async Task<long?> ExpiresInAfterAsync(string command)

@@ -266,7 +266,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
     [InlineData("/etc/passwd", 126, "lockctl: /etc/passwd: Permission denied")]
     public async Task Program_that_cannot_start_is_reported_like_in_a_shell(string program, int expected, string message)
     {
-        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "free", "--", program);
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "free", "--wait", "0", "--", program);
 
         Assert.Equal((expected, message), (exitCode, errors));
     }

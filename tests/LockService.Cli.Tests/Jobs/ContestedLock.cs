@@ -41,12 +41,15 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
             $"the first job works on {name}",
             () =>
             {
-                if (first.HasEnded)
+                // In this order: a job that has worked and then ended must not be restarted, or it would seem to overlap with the second.
+                bool hasEnded = first.HasEnded;
+                bool hasWorked = File.Exists(file) && new FileInfo(file).Length > 0;
+                if (hasEnded && !hasWorked)
                 {
                     _commands[0] = first = Start("first", seconds, isStubborn);
                 }
 
-                return File.Exists(file) && new FileInfo(file).Length > 0;
+                return hasWorked;
             },
             TimeSpan.FromSeconds(120)
         );

@@ -8,10 +8,13 @@ namespace LockService.Cli.Tests.Jobs;
 /// Two jobs compete for one lock while the service is frozen, killed or cut off, and <c>lockctl</c> is frozen or killed.
 /// <c>LOCKSERVICE_JOB_RUNS</c> overrides the number of runs, and <c>LOCKSERVICE_SEED</c> repeats the random choices of an earlier run.
 /// </summary>
+/// <remarks>No other test of this project competes for the CPU, because a guardian has only a tenth of the TTL to kill its job.</remarks>
 [Trait("Category", "Integration")]
+[Collection(nameof(ContestedLockTests))]
+[CollectionDefinition(nameof(ContestedLockTests), DisableParallelization = true)]
 public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly ServiceFixture _service = new();
+    private readonly ServiceFixture _service = new() { HasDefaultDeadline = true };
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-runs-");
 
     public async ValueTask InitializeAsync() => await _service.InitializeAsync();
@@ -50,12 +53,12 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     public async Task Overlap_is_detected_if_both_lockctl_and_its_guardian_are_frozen()
     {
         await using var run = new ContestedLock(_service.Address, "control", Path.Combine(_directory.FullName, "control"));
-        await run.StartFirstAsync(seconds: 12, isStubborn: false);
-        run.StartSecond();
+        await run.StartFirstAsync(seconds: 60, isStubborn: false);
 
         // Negative control: with both lockctl and its guardian frozen, the job must be seen to overlap.
         await run.FreezeGuardianAsync();
         await run.DisturbAsync("STOP");
+        run.StartSecond();
         await run.EndAsync();
         await Eventually.TrueAsync("the first job works on", () => run.Beats.Overlap is not null);
     }

@@ -46,6 +46,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         await IsRefusingAsync(instance);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.AcquireAsync("l", s_try, default));
 
+        await Eventually.TrueAsync("the conflict is logged", () => _log.GetSnapshot().Any(IsErrorOtherThanOutage));
         string error = Assert.Single(_log.GetSnapshot(), IsErrorOtherThanOutage).Message;
         Assert.Contains(_one.ConnectString, error, StringComparison.Ordinal);
         Assert.Contains(proxy.ConnectString, error, StringComparison.Ordinal);
