@@ -39,6 +39,33 @@ func TestLateRenewalDoesNotReviveLostLease(t *testing.T) {
 	}
 }
 
+func TestReleaseBeginsWithCancelledContextsWhileAnotherGoroutineIsEndingTheLease(t *testing.T) {
+	lease := leaseWith(time.Hour, time.Hour)
+	// Keep the channel, as a blocked goroutine does. Calling Done again would cancel the context by itself.
+	done := lease.Context(context.Background()).Done()
+	stalled, resume := make(chan struct{}), make(chan struct{})
+	defer close(resume)
+	var calls atomic.Int64
+	cancel := lease.contexts[0].cancel
+	lease.contexts[0].cancel = func(cause error) {
+		if calls.Add(1) == 1 {
+			close(stalled)
+			<-resume
+		}
+		cancel(cause)
+	}
+	go lease.end(ErrLeaseLost)
+	<-stalled
+
+	lease.beginRelease(ErrClosed)
+
+	select {
+	case <-done:
+	default:
+		t.Error("The release can be sent before the lease's context has ended.")
+	}
+}
+
 func TestReorderedRenewalDoesNotShortenLease(t *testing.T) {
 	lease := leaseWith(time.Hour, time.Hour)
 	lease.extend(now() + time.Hour)

@@ -126,17 +126,23 @@ func (l *Lease) timeUntilLoss() time.Duration {
 }
 
 // end cancels the lease's contexts, and returns why the lease ended. The first cause wins.
+//
+// The contexts stay registered until they are cancelled, so that concurrent callers each cancel them. Otherwise a second caller could
+// return and release the lease before the first has notified the work. They cannot be cancelled under mu, because cancelling a context
+// calls its parent's Done, which may check this lease.
 func (l *Lease) end(cause error) error {
 	l.mu.Lock()
 	if l.cause == nil {
 		l.cause = cause
 	}
 	cause, contexts := l.cause, l.contexts
-	l.contexts = nil
 	l.mu.Unlock()
 	for _, ctx := range contexts {
 		ctx.cancel(cause)
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.contexts = nil
 	return cause
 }
 
