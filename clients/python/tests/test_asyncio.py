@@ -56,6 +56,24 @@ async def test_block_that_swallows_the_cancellation_still_raises_lease_lost(serv
 
 
 @async_test
+async def test_closing_the_client_cancels_a_block_that_is_ready_to_run(service: LocalService) -> None:
+    entered = asyncio.Event()
+
+    async def work() -> None:
+        async with client.lock("closed-under-block", ttl=3600) as lease:
+            entered.set()
+            while not lease.lost.is_set():  # noqa: ASYNC110
+                await asyncio.sleep(0)
+            raise AssertionError("The block was resumed without a cancellation while its lock was being released.")
+
+    async with AsyncClient(service.url) as client:
+        task = asyncio.create_task(work())
+        await entered.wait()
+    with pytest.raises(LeaseLost):
+        await task
+
+
+@async_test
 async def test_cancelled_waiter_does_not_block_the_lock(client: Client, service: LocalService) -> None:
     lock = client.lock("abandoned")
     async with AsyncClient(service.url) as async_client:

@@ -50,6 +50,34 @@ async def test_task_that_outlasts_the_shutdown_timeout_is_cancelled(client: Clie
 
 
 @async_test
+async def test_aborted_consumer_sets_lost_before_it_returns_the_message(
+    service: LocalService, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    seen: list[Message] = []
+    lost_at_nack: list[bool] = []
+    started = asyncio.Event()
+    monkeypatch.setattr(
+        "lockservice._leases.manager.LeaseManager.return_messages",
+        lambda *_: lost_at_nack.append(seen[0].lost.is_set()),
+    )
+
+    async def handle(message: Message) -> None:
+        seen.append(message)
+        started.set()
+        await asyncio.Event().wait()
+
+    async with AsyncClient(service.url) as client:
+        await client.queue("aborted").enqueue("x")
+        consumer = asyncio.create_task(client.queue("aborted").consume(handle, lease=3600))
+        await started.wait()
+        while consumer.cancel():  # noqa: ASYNC110
+            await asyncio.sleep(0)
+        while not lost_at_nack:  # noqa: ASYNC110
+            await asyncio.sleep(0)
+    assert lost_at_nack == [True]
+
+
+@async_test
 async def test_shutdown_counts_only_the_deliveries_that_were_started(client: Client, service: LocalService) -> None:
     queue, stop = client.queue("half-started"), asyncio.Event()
     queue.enqueue_all(["started", "unstarted"])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import threading
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future
 from typing import Any, TypeVar
@@ -128,10 +129,18 @@ def on_stop(stop: asyncio.Event | None, callback: Callable[[], object]) -> Itera
 
 
 def _on_this_loop(callback: Callable[[], object]) -> Callable[[], None]:
-    """Returns a function with which any thread can schedule ``callback`` on the running event loop."""
-    loop = asyncio.get_running_loop()
+    """Returns a function with which any thread can run ``callback`` on the running event loop.
+
+    If another task of this loop calls the function, ``callback`` runs at once. Closing the client relies on that: a
+    scheduled cancellation would race with the release, and a block could resume after another client got its lock. For
+    the current task it is always scheduled, because a task that cancels itself may leave its block before it is hit.
+    """
+    loop, thread, task = asyncio.get_running_loop(), threading.get_ident(), asyncio.current_task()
 
     def schedule() -> None:
+        if threading.get_ident() == thread and asyncio.current_task(loop) not in (task, None):
+            callback()
+            return
         with contextlib.suppress(RuntimeError):  # The loop is closed, so nothing is waiting any more.
             loop.call_soon_threadsafe(callback)
 

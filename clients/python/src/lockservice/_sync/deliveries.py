@@ -137,6 +137,7 @@ class Deliveries:
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""
         if self._stop_renewing(message):
+            message.lost.set()  # A cancelled handler may have left work running on another thread.
             outcome = "failed" if message._is_started else "released"
             self._lease_manager.return_messages(self._queue._path(), [message.lease_id], outcome)
 
