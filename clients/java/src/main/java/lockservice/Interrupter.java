@@ -10,8 +10,9 @@ final class Interrupter implements AutoCloseable {
         lease.addListener(this::interrupt);
     }
 
-    private synchronized void interrupt() {
-        if (isActive) {
+    /** Only the first call has an effect, so that the work's cleanup is not interrupted again. */
+    synchronized void interrupt() {
+        if (isActive && !hasInterrupted) {
             hasInterrupted = true;
             thread.interrupt();
         }

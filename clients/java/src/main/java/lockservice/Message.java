@@ -20,6 +20,9 @@ public final class Message<T> {
     /** Whether a worker has begun to process the message. */
     volatile boolean isStarted;
 
+    /** Interrupts the worker's handler. It is set before the handler starts. */
+    volatile @Nullable Interrupter interrupter;
+
     private final DistributedQueue<T> queue;
     private final Delivery delivery;
     private volatile @Nullable T body;

@@ -75,9 +75,18 @@ final class QueueWorker<T> extends BackgroundTask {
             Threads.LOG.log(Level.WARNING, "The shutdown timeout of " + queue + " has elapsed. Interrupted handlers: " + unfinished + ".");
         }
         if (!unsettled.awaitIdle(Clock.now() + INTERRUPT_TIMEOUT)) {
-            running.forEach(message -> Threads.POOL.execute(() -> settle(message, null)));
+            running.forEach(message -> Threads.POOL.execute(() -> returnUnfinished(message)));
             unsettled.awaitIdle(Clock.now() + STOP_TIMEOUT);
         }
+    }
+
+    /** The lease's listener interrupts the handler from another thread, which may not have run yet. The nack must not overtake it. */
+    private void returnUnfinished(Message<T> message) {
+        Interrupter interrupter = message.interrupter;
+        if (interrupter != null) {
+            interrupter.interrupt();
+        }
+        settle(message, null);
     }
 
     private void startHandler(Message<T> message) {
@@ -99,6 +108,7 @@ final class QueueWorker<T> extends BackgroundTask {
         Throwable failure = null;
         try {
             Interrupter interrupter = new Interrupter(message.lease);
+            message.interrupter = interrupter;
             try (interrupter) {
                 message.isStarted = !isStopping() && message.lease.isHeld();
                 if (message.isStarted) {

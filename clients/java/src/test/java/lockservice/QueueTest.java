@@ -1,6 +1,7 @@
 package lockservice;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,6 +15,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
@@ -161,6 +163,29 @@ class QueueTest extends TestService {
         interrupted.await();
         assertEquals(2, queue.get().ready());
         never.release();
+    }
+
+    @Test
+    void shutdownTimeoutInterruptsTheHandlerBeforeTheNackEvenIfTheListenersThreadStalls() throws Exception {
+        CountDownLatch started = new CountDownLatch(1);
+        CountDownLatch interrupted = new CountDownLatch(1);
+        Field listeners = LeaseState.class.getDeclaredField("listeners");
+        listeners.setAccessible(true);
+        queue.enqueue(new Mail("ann"));
+        MessageHandler<Mail> handler = message -> {
+            // A removed listener stands for a listener whose thread is never scheduled.
+            ((List<?>) listeners.get(message.lease)).clear();
+            started.countDown();
+            assertThrows(InterruptedException.class, TestService::block);
+            interrupted.countDown();
+        };
+        BackgroundTask worker = queue.worker(handler).lease(LONG).shutdownTimeout(Duration.ZERO).start();
+        started.await();
+
+        worker.close();
+
+        eventually(() -> queue.get().ready() == 1);
+        assertTrue(interrupted.await(30, SECONDS), "The message was returned, but its handler was not interrupted.");
     }
 
     @Test
