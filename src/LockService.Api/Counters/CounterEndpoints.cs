@@ -34,12 +34,7 @@ internal static class CounterEndpoints
             .WithCommandProblems()
             .TakingIdempotencyKeys()
             .TakingReasons();
-        counters
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("removeCounter")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        counters.MapDelete("/{name}", RemoveAsync).WithName("removeCounter").TakingIdempotencyKeys().TakingReasons();
     }
 
     /// <summary>List counters</summary>
@@ -78,7 +73,7 @@ internal static class CounterEndpoints
             Min = body.Min,
             Max = body.Max,
             Initial = body.Initial,
-            Ttl = CounterTranslation.ToTtl(body.TtlMs),
+            Ttl = Durations.FromMilliseconds(body.TtlMs),
             Key = key,
         };
         IncrementResult result = await counters.IncrementAsync(name, options, cancellationToken);
@@ -94,7 +89,7 @@ internal static class CounterEndpoints
     /// missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change
     /// and otherwise returns 304. An expired counter does not exist.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<CounterReply>>, NotModified, CounterNotFound, CounterOutOfRange>> GetAsync(
+    private static async Task<Results<Tagged<Ok<CounterReply>>, NotModified, ResourceNotFound, CounterOutOfRange>> GetAsync(
         NameInPath path,
         CounterQuery query,
         IfNoneMatchHeader known,
@@ -112,7 +107,7 @@ internal static class CounterEndpoints
         );
         if (counter is null)
         {
-            return new CounterNotFound(path.Name);
+            return CounterProblems.NotFound(path.Name);
         }
 
         if (counter.Value < query.AtLeast || counter.Value > query.AtMost)
@@ -129,7 +124,7 @@ internal static class CounterEndpoints
     /// compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that
     /// it does not.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<CounterReply>>, CounterChanged>> SetAsync(
+    private static async Task<Results<Tagged<Ok<CounterReply>>, PreconditionFailed>> SetAsync(
         Command<SetCounterRequest> command,
         Preconditions conditions,
         CounterRecipe counters,
@@ -142,9 +137,9 @@ internal static class CounterEndpoints
             conditions.ToCondition(),
             command.Key,
             cancellationToken,
-            CounterTranslation.ToTtl(command.Body.TtlMs)
+            Durations.FromMilliseconds(command.Body.TtlMs)
         );
-        return counter is null ? new CounterChanged(command.Name) : Tagged(counter);
+        return counter is null ? new PreconditionFailed("counter", command.Name) : Tagged(counter);
     }
 
     /// <summary>Delete a counter</summary>
@@ -152,7 +147,7 @@ internal static class CounterEndpoints
     /// Send `If-Match` to delete the counter only if it has not changed. The next increment creates the counter again, with a higher
     /// version than before.
     /// </remarks>
-    private static async Task<Results<NoContent, CounterNotFound, CounterChanged>> RemoveAsync(
+    private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
@@ -164,8 +159,8 @@ internal static class CounterEndpoints
         return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
-            RemoveResult.NotFound => new CounterNotFound(path.Name),
-            _ => new CounterChanged(path.Name),
+            RemoveResult.NotFound => CounterProblems.NotFound(path.Name),
+            _ => new PreconditionFailed("counter", path.Name),
         };
     }
 

@@ -19,23 +19,9 @@ internal static class CounterProblems
         Record = typeof(CounterOutOfRangeProblem),
         ExampleFields = """{ "value": 1000000 }""",
     };
-}
 
-/// <summary>404: the counter does not exist.</summary>
-internal sealed class CounterNotFound(string name)
-    : ProblemResult(ProblemKind.NotFound, $"The counter '{name}' does not exist. The first increment creates it."),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+    internal static ResourceNotFound NotFound(string name) => new($"The counter '{name}' does not exist. The first increment creates it.");
 }
-
-/// <summary>412: the counter does not meet the If-Match or If-None-Match condition.</summary>
-internal sealed class CounterChanged(string name)
-    : ProblemResult(
-        ProblemKind.PreconditionFailed,
-        $"The counter '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
-    );
 
 /// <summary>409: the counter is, or would be, outside the requested range or the range of a 64-bit integer.</summary>
 internal sealed class CounterOutOfRange(string sentence, long value, TimeSpan? expiresIn)

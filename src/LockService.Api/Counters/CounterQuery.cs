@@ -1,5 +1,4 @@
 using System.Reflection;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -27,7 +26,8 @@ internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan
             errors.Add(AtLeastParameter, $"must not be greater than atMost ({query.AtMost}), but is {query.AtLeast}.");
         }
 
-        return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(query);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

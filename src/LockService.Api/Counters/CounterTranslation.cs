@@ -9,6 +9,4 @@ internal static class CounterTranslation
 {
     internal static CounterReply ToReply(this CounterState counter) =>
         new(counter.Name, counter.Value, counter.Version, counter.ModifiedAt, counter.ExpiresIn?.ToMilliseconds());
-
-    internal static TimeSpan? ToTtl(long? ttlMs) => ttlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
 }

@@ -1,7 +1,5 @@
 using LockService.Api.Access;
-using LockService.Api.Connections;
 using LockService.Api.Http;
-using LockService.Api.Limits;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
@@ -9,7 +7,6 @@ using LockService.Api.Responses;
 using LockService.Contracts;
 using LockService.Contracts.Elections;
 using LockService.Recipes.Elections;
-using LockService.Recipes.Leases;
 using LockService.Store.Feeds;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -33,24 +30,10 @@ internal static class ElectionEndpoints
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys();
-        elections
-            .MapPost("/{name}/renew", RenewAsync)
-            .WithName("renewLeadership")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
+        elections.MapPost("/{name}/renew", RenewAsync).WithName("renewLeadership").RenewingOrEndingLeases();
         elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
-        elections
-            .MapPost("/{name}/resign", ResignAsync)
-            .WithName("resign")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
-        elections
-            .MapDelete("/{name}", DeposeAsync)
-            .WithName("deposeLeader")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys();
+        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").RenewingOrEndingLeases();
+        elections.MapDelete("/{name}", DeposeAsync).WithName("deposeLeader").TakingIdempotencyKeys();
         elections.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getElection").AllowStaleReads().WithWaiting();
         elections.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listElections").AllowStaleReads();
         elections.MapGet("/{name}/events", ListenAsync).WithName("listenToElection").WithProblems(ProblemKind.TooManyWaiters);
@@ -100,7 +83,7 @@ internal static class ElectionEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
         return OkOrLeaseLost(await elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken));
     }
 
@@ -135,15 +118,7 @@ internal static class ElectionEndpoints
         HttpContext context
     )
     {
-        await elections.DeposeAsync(
-            path.Name,
-            new ForceReleaseOptions
-            {
-                Caller = CallerAddress.NameOf(context),
-                Reason = reason.Reason,
-                Key = key.Request,
-            }
-        );
+        await elections.DeposeAsync(path.Name, reason.ToOptions(context, key));
         return TypedResults.NoContent();
     }
 
@@ -197,7 +172,7 @@ internal static class ElectionEndpoints
     )
     {
         Subscription<ElectionEvent> events = await elections.ListenAsync(path.Name, last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, ElectionTranslation.ToSent);
     }
 
     private static Results<Ok<LeadershipReply>, LeaseLost> OkOrLeaseLost(Leadership? leadership) =>

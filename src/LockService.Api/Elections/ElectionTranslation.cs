@@ -1,10 +1,8 @@
-using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Responses;
 using LockService.Contracts;
 using LockService.Contracts.Elections;
 using LockService.Recipes.Elections;
-using LockService.Store.Feeds;
 
 namespace LockService.Api.Elections;
 
@@ -33,21 +31,12 @@ internal static class ElectionTranslation
     internal static LeaderReply ToReply(this ElectionLeader leader) =>
         new(leader.Candidate, new JsonText(leader.Value), leader.Term, leader.ElectedAt, leader.Remaining?.ToMilliseconds());
 
-    internal static EventStream ToStream(this Subscription<ElectionEvent> events) =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
-        );
-
-    private static SentEvent ToSent(ElectionEvent change)
+    internal static SentEvent ToSent(ElectionEvent change)
     {
-        byte[] data = change.State is { } state
-            ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<ElectionReply>())
-            : JsonSerializer.SerializeToUtf8Bytes(
-                new ElectionEventReply(change.Name, change.Candidate, HasValue(change) ? new JsonText(change.Value) : null, change.Term),
-                ContractJson.Of<ElectionEventReply>()
-            );
-        return new SentEvent(change.Type.ToString().ToLowerInvariant(), change.Id, data);
+        string type = change.Type.ToString().ToLowerInvariant();
+        JsonText? value = change.Type is ElectionEventType.Elected or ElectionEventType.Proclaimed ? new JsonText(change.Value) : null;
+        return change.State is { } state
+            ? SentEvent.Of(type, change.Id, state.ToReply())
+            : SentEvent.Of(type, change.Id, new ElectionEventReply(change.Name, change.Candidate, value, change.Term));
     }
-
-    private static bool HasValue(ElectionEvent change) => change.Type is ElectionEventType.Elected or ElectionEventType.Proclaimed;
 }

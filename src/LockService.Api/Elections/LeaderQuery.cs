@@ -1,5 +1,4 @@
 using System.Reflection;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -19,7 +18,8 @@ internal readonly record struct LeaderQuery(long After, TimeSpan Wait) : IEndpoi
             QueryNumbers.Read(context, AfterParameter, 0, long.MaxValue, errors) ?? 0,
             QueryNumbers.ReadWait(context, errors)
         );
-        return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(query);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

@@ -30,17 +30,14 @@ internal static class GuardSetup
     internal static void AddGuards(this WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton(services => new UnreadResponses(
-            (long)OptionsOf(services).MaxUnreadMegabytes << 20,
+            (long)services.GetOptions<GuardOptions>().MaxUnreadMegabytes << 20,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<UnreadResponses>>()
         ));
         builder.Services.AddSingleton<LongBodies>();
-        builder.Services.AddSingleton<AcquireLargeResponseSlot>(services =>
-            services.GetRequiredService<UnreadResponses>().AcquireSlotAsync
-        );
         builder.Services.AddSingleton(services => new AuditFile(
-            OptionsOf(services).AuditFile!,
-            (long)OptionsOf(services).AuditFileMegabytes << 20
+            services.GetOptions<GuardOptions>().AuditFile!,
+            (long)services.GetOptions<GuardOptions>().AuditFileMegabytes << 20
         ));
         builder.Services.AddSingleton(OpenTrail);
         builder.Services.AddSingleton<AuditLog>();
@@ -59,7 +56,7 @@ internal static class GuardSetup
     /// </summary>
     internal static void UseCallers(this WebApplication app)
     {
-        GuardOptions options = OptionsOf(app.Services);
+        GuardOptions options = app.Services.GetOptions<GuardOptions>();
         if (options.Proxies.Length > 0)
         {
             app.UseForwardedHeaders();
@@ -97,12 +94,10 @@ internal static class GuardSetup
         static bool IsNewWork(EndpointBuilder endpoint) => !endpoint.Metadata.OfType<ServesHolders>().Any();
     }
 
-    private static GuardOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<GuardOptions>>().Value;
-
     private static AuditTrail OpenTrail(IServiceProvider services)
     {
         TimeProvider clock = services.GetRequiredService<TimeProvider>();
-        if (OptionsOf(services).AuditFile is null)
+        if (services.GetOptions<GuardOptions>().AuditFile is null)
         {
             // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
             return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock);

@@ -1,6 +1,5 @@
 using LockService.Api.Access;
 using LockService.Api.Http;
-using LockService.Api.Limits;
 using LockService.Api.Locks;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
@@ -25,8 +24,8 @@ internal static class LeaseEndpoints
             .WithMetadata(LeaseExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);
-        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
-        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
+        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").RenewingOrEndingLeases();
+        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").RenewingOrEndingLeases();
         leases.MapGet("/revoked", ListenToRevokedAsync).WithName("listenToRevokedLeases").WithProblems(ProblemKind.TooManyWaiters);
         leases.MapMethods($"/{{{LeaseIdInPath.Parameter}}}", Methods.GetAndHead, GetAsync).WithName("getLease").AllowStaleReads();
         leases
@@ -47,7 +46,7 @@ internal static class LeaseEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
         RenewedLeases leases = await manyLeases.RenewAsync(command.Body.LeaseIds, ttl, cancellationToken);
         return TypedResults.Ok(leases.ToReply());
     }
@@ -81,7 +80,7 @@ internal static class LeaseEndpoints
         // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
         AccessCheck.RequireSomeReadable(context, LeasedResource.RevocableKinds);
         Subscription<RevokedLease> events = await manyLeases.ListenToRevokedAsync(last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, LeaseTranslation.ToSent);
     }
 
     /// <summary>Get a lease</summary>
@@ -111,6 +110,6 @@ internal static class LeaseEndpoints
     )
     {
         Subscription<LeaseEvent>? events = await locks.ListenToLeaseAsync(path.LeaseId, cancellationToken);
-        return events is null ? new LeaseLost() : events.ToStream();
+        return events is null ? new LeaseLost() : EventStream.Of(events, LockEventStream.ToSent);
     }
 }

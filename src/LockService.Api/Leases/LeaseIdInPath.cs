@@ -15,17 +15,20 @@ internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParamet
 
     public static ValueTask<LeaseIdInPath> BindAsync(HttpContext context)
     {
-        var errors = new RequestErrors();
         var leaseId = (string)context.Request.RouteValues[Parameter]!;
-        if (!errors.Validate(Parameter, leaseId, StringFormats.LeaseId))
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
+        Check(context, Parameter, leaseId, new RequestErrors());
+        return new(new LeaseIdInPath(leaseId));
+    }
 
-        var resources = new RequestedResources { Leases = { new NamedLease(Parameter, leaseId) } };
+    /// <summary>Checks a lease id in a path or query parameter: its format, the client's permission, and that it suits the endpoint.</summary>
+    /// <exception cref="ProblemException">A check failed, or <paramref name="errors"/> already had an error.</exception>
+    internal static void Check(HttpContext context, string parameter, string leaseId, RequestErrors errors)
+    {
+        errors.Validate(parameter, leaseId, StringFormats.LeaseId);
+        errors.ThrowIfAny();
+        var resources = new RequestedResources { Leases = { new NamedLease(parameter, leaseId) } };
         AccessCheck.Require(context, resources);
         IdMixUps.Reject(context, resources.Leases);
-        return new(new LeaseIdInPath(leaseId));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

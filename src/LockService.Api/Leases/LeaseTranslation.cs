@@ -1,12 +1,9 @@
-using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Locks;
 using LockService.Api.Responses;
-using LockService.Contracts;
 using LockService.Contracts.Leases;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Locks;
-using LockService.Store.Feeds;
 
 namespace LockService.Api.Leases;
 
@@ -18,9 +15,6 @@ internal static class LeaseTranslation
             [.. leases.Renewed.Select(lease => new RenewedLeaseReply(lease.LeaseId, lease.Ttl.ToMilliseconds(), lease.ExpiresAt))],
             leases.Lost
         );
-
-    internal static EventStream ToStream(this Subscription<RevokedLease> events) =>
-        new(events, async (most, cancellationToken) => [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]);
 
     internal static LeaseStateReply ToReply(this LeaseState lease) =>
         new(
@@ -36,10 +30,6 @@ internal static class LeaseTranslation
             lease.Permits
         );
 
-    private static SentEvent ToSent(RevokedLease change) =>
-        new(
-            change.IsResync ? "resync" : "revoked",
-            change.Id,
-            JsonSerializer.SerializeToUtf8Bytes(new RevokedLeaseReply(change.FencingToken), ContractJson.Of<RevokedLeaseReply>())
-        );
+    internal static SentEvent ToSent(RevokedLease change) =>
+        SentEvent.Of(change.IsResync ? "resync" : "revoked", change.Id, new RevokedLeaseReply(change.FencingToken));
 }

@@ -58,7 +58,11 @@ internal sealed partial class UnreadResponses(long maxBytes, TimeProvider clock,
         }
     }
 
-    /// <inheritdoc cref="AcquireLargeResponseSlot"/>
+    /// <summary>
+    /// Waits for a slot to build a large response. The slot is released when the response starts, after which the response counts against
+    /// the limit on unread bytes.
+    /// </summary>
+    /// <exception cref="ProblemException">No slot became free in time.</exception>
     internal async Task AcquireSlotAsync(HttpContext context)
     {
         // Large responses have their own, much lower limit, for which a request can wait for seconds.

@@ -1,7 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Connections;
 using LockService.Api.Http;
-using LockService.Api.Limits;
 using LockService.Api.OpenApi;
 using LockService.Api.Principals;
 using LockService.Api.Problems;
@@ -30,24 +29,11 @@ internal static class LockEndpoints
             .WithPermission("locks");
         locks.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listLocks").AllowStaleReads();
         locks.MapPost("/{name}/acquire", AcquireAsync).WithName("acquireLock").WithCommandProblems().WithWaiting().TakingIdempotencyKeys();
-        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
-        locks
-            .MapPost("/{name}/release", ReleaseAsync)
-            .WithName("releaseLock")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
-        locks
-            .MapPost("/{name}/verify", VerifyAsync)
-            .WithName("verifyLock")
-            .WithPermission("locks", Verb.Read)
-            .WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
+        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").RenewingOrEndingLeases();
+        locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").RenewingOrEndingLeases();
+        locks.MapPost("/{name}/verify", VerifyAsync).WithName("verifyLock").WithPermission("locks", Verb.Read).WithCommandProblems();
         locks.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getLock").AllowStaleReads();
-        locks
-            .MapDelete("/{name}", ForceReleaseAsync)
-            .WithName("forceReleaseLock")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys();
+        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").TakingIdempotencyKeys();
         locks.MapGet("/{name}/events", ListenAsync).WithName("listenToLock").WithProblems(ProblemKind.TooManyWaiters);
         routes
             .MapGroup("/v1/waits")
@@ -127,7 +113,7 @@ internal static class LockEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
         LeaseGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
@@ -182,13 +168,7 @@ internal static class LockEndpoints
         HttpContext context
     )
     {
-        var options = new ForceReleaseOptions
-        {
-            Caller = CallerAddress.NameOf(context),
-            Reason = reason.Reason,
-            Key = key.Request,
-        };
-        await locks.ForceReleaseAsync(path.Name, options);
+        await locks.ForceReleaseAsync(path.Name, reason.ToOptions(context, key));
         return TypedResults.NoContent();
     }
 
@@ -207,7 +187,7 @@ internal static class LockEndpoints
     )
     {
         Subscription<LeaseEvent> events = await locks.ListenAsync(path.Name, last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, LockEventStream.ToSent);
     }
 
     private static AcquireOptions ToOptions(Command<AcquireRequest> command, HttpContext context) =>
@@ -215,7 +195,7 @@ internal static class LockEndpoints
         {
             Mode = command.Body.Mode.ToRecipe(),
             Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-            MaxHold = command.Body.MaxHoldMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+            MaxHold = Durations.FromMilliseconds(command.Body.MaxHoldMs),
             LeaseId = command.Body.LeaseId,
             Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
             LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
@@ -226,10 +206,6 @@ internal static class LockEndpoints
             Liveness = context.Features.Get<CallerLiveness>(),
         };
 
-    private static InvalidRequest OtherMode(Recipes.Leases.LockMode mode)
-    {
-        var errors = new RequestErrors();
-        errors.Add("mode", $"must be \"{mode.ToString().ToLowerInvariant()}\", the mode of the lease given in leaseId.");
-        return new InvalidRequest(errors);
-    }
+    private static InvalidRequest OtherMode(Recipes.Leases.LockMode mode) =>
+        InvalidRequest.For("mode", $"must be \"{mode.ToString().ToLowerInvariant()}\", the mode of the lease given in leaseId.");
 }

@@ -1,27 +1,15 @@
-using System.Text.Json;
 using LockService.Api.Responses;
-using LockService.Contracts;
-using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
-using LockService.Store.Feeds;
 
 namespace LockService.Api.Locks;
 
 /// <summary>Converts lock and lease events to server-sent events.</summary>
 internal static class LockEventStream
 {
-    internal static EventStream ToStream(this Subscription<LeaseEvent> events) =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
-        );
-
-    private static SentEvent ToSent(LeaseEvent change)
-    {
-        byte[] data = change.State is { } state
-            ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<LockReply>())
-            : JsonSerializer.SerializeToUtf8Bytes(change.ToReply(), ContractJson.Of<LockEventReply>());
-        return new SentEvent(NameOf(change.Type), change.Id, data);
-    }
+    internal static SentEvent ToSent(LeaseEvent change) =>
+        change.State is { } state
+            ? SentEvent.Of(NameOf(change.Type), change.Id, state.ToReply())
+            : SentEvent.Of(NameOf(change.Type), change.Id, change.ToReply());
 
     /// <summary>Returns the name of an event type in the stream.</summary>
     internal static string NameOf(LeaseEventType type) =>

@@ -8,7 +8,6 @@ using LockService.Api.Access;
 using LockService.Api.Requests;
 using LockService.Api.Settings;
 using LockService.Contracts;
-using Microsoft.Extensions.Options;
 using Microsoft.OpenApi;
 using Swashbuckle.AspNetCore.SwaggerUI;
 
@@ -114,7 +113,7 @@ internal static partial class ContractDocumentSetup
                 page.EnableFilter();
                 page.EnableTryItOutByDefault();
                 page.EnableDeepLinking();
-                bool isOpen = !app.Services.GetRequiredService<IOptions<AccessOptions>>().Value.IsOn;
+                bool isOpen = !app.Services.GetOptions<AccessOptions>().IsOn;
                 // SwaggerUiHead.html defines the plugins and the interceptors' functions.
                 page.HeadContent = ContractDocument.ReadResource("SwaggerUiHead.html") + (isOpen ? HideAuthorization : "");
                 page.ConfigObject.Plugins =

@@ -5,16 +5,13 @@ namespace LockService.Api.Principals;
 /// <summary>An authenticated client's principal and permissions.</summary>
 internal sealed class CallerIdentity : ClaimsIdentity
 {
-    /// <summary>The claim that identifies which of the principal's credentials was used. It is not secret.</summary>
-    internal const string KeyIdClaim = "key_id";
-
     /// <param name="name">The principal's name.</param>
     /// <param name="scheme">The authentication scheme.</param>
-    /// <param name="keyId">The id of the credential.</param>
+    /// <param name="keyId">Identifies which of the principal's credentials was used. It is not secret.</param>
     /// <param name="permissions">The principal's permissions.</param>
     /// <param name="current">The value of <see cref="CurrentPermissions"/>.</param>
     internal CallerIdentity(string name, string scheme, string keyId, Permissions permissions, Func<Permissions?> current)
-        : base([new Claim(DefaultNameClaimType, name), new Claim(KeyIdClaim, keyId)], scheme)
+        : base([new Claim(DefaultNameClaimType, name)], scheme)
     {
         Name = name;
         KeyId = keyId;

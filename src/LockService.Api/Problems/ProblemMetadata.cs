@@ -34,9 +34,9 @@ internal static class ProblemMetadataExtensions
         return group.WithProblems(ProblemKind.StoreUnavailable, ProblemKind.Draining);
     }
 
-    /// <summary>Declares the errors of every endpoint that reads a request body and changes state.</summary>
+    /// <summary>Declares the errors of every endpoint that reads a request body.</summary>
     internal static RouteHandlerBuilder WithCommandProblems(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType, ProblemKind.OutcomeUnknown);
+        endpoint.WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
 
     /// <summary>Declares errors. An endpoint that can return too-many-waiters is also marked with <see cref="MayWait"/>.</summary>
     internal static TBuilder WithProblems<TBuilder>(this TBuilder builder, params ProblemKind[] kinds)

@@ -20,12 +20,7 @@ internal static class MessageEndpoints
         queues.MapMethods("/{name}/messages", Methods.GetAndHead, ListAsync).WithName("listMessages").AllowStaleReads();
         queues.MapMethods(message, Methods.GetAndHead, GetAsync).WithName("getMessage").AllowStaleReads();
         queues.MapPatch(message, ChangeAsync).WithName("changeMessage").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        queues
-            .MapDelete(message, RemoveAsync)
-            .WithName("removeMessage")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        queues.MapDelete(message, RemoveAsync).WithName("removeMessage").TakingIdempotencyKeys().TakingReasons();
         queues
             .MapPost("/{name}/redrive", RedriveAsync)
             .WithName("redriveMessages")
@@ -48,7 +43,7 @@ internal static class MessageEndpoints
     /// Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A
     /// page ends early once its bodies exceed 4 MiB. Lease ids are never included.
     /// </remarks>
-    private static async Task<Results<Ok<QueueMessagesReply>, QueueNotFound>> ListAsync(
+    private static async Task<Results<Ok<QueueMessagesReply>, ResourceNotFound>> ListAsync(
         NameInPath path,
         MessageQuery query,
         QueueRecipe queues,
@@ -57,7 +52,7 @@ internal static class MessageEndpoints
     {
         Page<SeenMessage>? page = await queues.Messages.ListAsync(path.Name, query.State, query.After, query.Limit, cancellationToken);
         return page is null
-            ? new QueueNotFound(path.Name)
+            ? QueueProblems.NotFound(path.Name)
             : TypedResults.Ok(new QueueMessagesReply([.. page.Items.Select(message => message.ToReply())], page.Next));
     }
 
@@ -89,7 +84,7 @@ internal static class MessageEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? delay = Durations.FromMilliseconds(command.Body.DelayMs);
         QueueMessages messages = queues.Messages;
         (MessageChange change, string id) = await messages.ChangeAsync(
             command.Name,
@@ -133,14 +128,14 @@ internal static class MessageEndpoints
     /// Requeues all dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts
     /// reset. After a `504`, some may have been requeued, and a retry requeues the rest.
     /// </remarks>
-    private static async Task<Results<Ok<RedriveReply>, QueueNotFound>> RedriveAsync(
+    private static async Task<Results<Ok<RedriveReply>, ResourceNotFound>> RedriveAsync(
         Command<RedriveRequest> command,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
         long? redriven = await queues.Messages.RedriveAsync(command.Name, command.Body.MessageIds, command.Key, cancellationToken);
-        return redriven is { } count ? TypedResults.Ok(new RedriveReply(count)) : new QueueNotFound(command.Name);
+        return redriven is { } count ? TypedResults.Ok(new RedriveReply(count)) : QueueProblems.NotFound(command.Name);
     }
 
     /// <summary>Purge messages</summary>
@@ -148,7 +143,7 @@ internal static class MessageEndpoints
     /// Deletes all messages in the given state. The purge is not atomic: each message's state is checked when the purge reaches it. Leased
     /// messages, the queue and its settings are kept.
     /// </remarks>
-    private static async Task<Results<Ok<PurgeReply>, QueueNotFound>> PurgeAsync(
+    private static async Task<Results<Ok<PurgeReply>, ResourceNotFound>> PurgeAsync(
         Command<PurgeRequest> command,
         QueueRecipe queues,
         CancellationToken cancellationToken
@@ -162,6 +157,6 @@ internal static class MessageEndpoints
             _ => null,
         };
         long? purged = await queues.Messages.PurgeAsync(command.Name, state, command.Key, cancellationToken);
-        return purged is { } count ? TypedResults.Ok(new PurgeReply(count)) : new QueueNotFound(command.Name);
+        return purged is { } count ? TypedResults.Ok(new PurgeReply(count)) : QueueProblems.NotFound(command.Name);
     }
 }

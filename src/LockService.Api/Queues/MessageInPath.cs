@@ -19,9 +19,12 @@ internal readonly record struct MessageInPath(string MessageId) : IEndpointParam
         var id = (string)context.Request.RouteValues[Parameter]!;
         if (MessageIds.IsLeaseId(id) || LeasedResource.Of(id) is not null)
         {
-            var errors = new RequestErrors();
-            errors.Add(Parameter, "is a lease id. Send the message's messageId here, or send the lease id to ack, nack or extend.");
-            throw new ProblemException(new InvalidRequest(errors));
+            throw new ProblemException(
+                InvalidRequest.For(
+                    Parameter,
+                    "is a lease id. Send the message's messageId here, or send the lease id to ack, nack or extend."
+                )
+            );
         }
 
         return new(new MessageInPath(id));

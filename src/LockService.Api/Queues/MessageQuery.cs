@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LockService.Api.Limits;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -28,13 +27,9 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
     {
         IQueryCollection query = context.Request.Query;
         var errors = new RequestErrors();
-        var found = new MessageQuery(ReadState(query, errors), PageQuery.ReadLimit(query, errors), ReadAfter(query, errors));
-        if (!errors.None)
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
-
-        await context.RequestServices.GetRequiredService<AcquireLargeResponseSlot>()(context);
+        var found = new MessageQuery(ReadState(query, errors), PageQuery.ReadLimit(context, errors), ReadAfter(query, errors));
+        errors.ThrowIfAny();
+        await context.RequestServices.GetRequiredService<UnreadResponses>().AcquireSlotAsync(context);
         return found;
     }
 

@@ -30,13 +30,7 @@ internal static class QueueEndpoints
         queues.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listQueues").AllowStaleReads();
         queues.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getQueue").AllowStaleReads();
         queues.MapPut("/{name}", SetAsync).WithName("setQueue").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        queues
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("removeQueue")
-            .WithHeartbeats()
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        queues.MapDelete("/{name}", RemoveAsync).WithName("removeQueue").WithHeartbeats().TakingIdempotencyKeys().TakingReasons();
         queues
             .MapPost("/{name}/enqueue", EnqueueAsync)
             .WithName("enqueueMessages")
@@ -50,26 +44,19 @@ internal static class QueueEndpoints
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys();
-        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
-        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
-        queues
-            .MapPost("/{name}/extend", ExtendAsync)
-            .WithName("extendMessages")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
+        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").RenewingOrEndingLeases();
+        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").RenewingOrEndingLeases();
+        queues.MapPost("/{name}/extend", ExtendAsync).WithName("extendMessages").RenewingOrEndingLeases();
         queues
             .MapPost("/{name}/pause", PauseAsync)
             .WithName("pauseQueue")
             .WithPermission("queues", Verb.Admin)
-            .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys()
             .TakingReasons();
         queues
             .MapPost("/{name}/resume", ResumeAsync)
             .WithName("resumeQueue")
             .WithPermission("queues", Verb.Admin)
-            .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys()
             .TakingReasons();
         queues.MapGet("/{name}/events", ListenAsync).WithName("listenToQueue").WithProblems(ProblemKind.TooManyWaiters);
@@ -98,7 +85,7 @@ internal static class QueueEndpoints
     /// The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match`
     /// returns 304 even if the message counts have changed.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<QueueReply>>, NotModified, QueueNotFound>> GetAsync(
+    private static async Task<Results<Tagged<Ok<QueueReply>>, NotModified, ResourceNotFound>> GetAsync(
         NameInPath path,
         IfNoneMatchHeader known,
         QueueRecipe queues,
@@ -108,7 +95,7 @@ internal static class QueueEndpoints
         QueueState? queue = await queues.GetAsync(path.Name, cancellationToken);
         if (queue is null)
         {
-            return new QueueNotFound(path.Name);
+            return QueueProblems.NotFound(path.Name);
         }
 
         return NotModified.IfKnown(known, queue.Version) is { } unchanged ? unchanged : Tagged(queue);
@@ -120,7 +107,7 @@ internal static class QueueEndpoints
     /// also apply to messages that are already in the queue. Send the queue's `ETag` in `If-Match` to make the update conditional.
     /// `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<QueueReply>>, QueueChanged>> SetAsync(
+    private static async Task<Results<Tagged<Ok<QueueReply>>, PreconditionFailed>> SetAsync(
         Command<SetQueueRequest> command,
         Preconditions conditions,
         QueueRecipe queues,
@@ -134,7 +121,7 @@ internal static class QueueEndpoints
             command.Key,
             cancellationToken
         );
-        return queue is null ? new QueueChanged(command.Name) : Tagged(queue);
+        return queue is null ? new PreconditionFailed("queue", command.Name) : Tagged(queue);
     }
 
     /// <summary>Delete a queue</summary>
@@ -142,7 +129,7 @@ internal static class QueueEndpoints
     /// Deletes the queue with all its messages, dead letters and settings. Leases on its messages end immediately. The next enqueue creates
     /// the queue again. Send `If-Match` to delete the queue only if its settings have not changed.
     /// </remarks>
-    private static async Task<Results<NoContent, QueueNotFound, QueueChanged>> RemoveAsync(
+    private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
@@ -152,8 +139,8 @@ internal static class QueueEndpoints
         await queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
-            RemoveResult.NotFound => new QueueNotFound(path.Name),
-            _ => new QueueChanged(path.Name),
+            RemoveResult.NotFound => QueueProblems.NotFound(path.Name),
+            _ => new PreconditionFailed("queue", path.Name),
         };
 
     /// <summary>Pause a queue</summary>
@@ -161,7 +148,7 @@ internal static class QueueEndpoints
     /// Once this request returns, no instance delivers messages from the queue until it is resumed. Producers can still enqueue, and
     /// consumers can still acknowledge the messages that they hold.
     /// </remarks>
-    private static async Task<Results<Ok<QueueReply>, QueueNotFound>> PauseAsync(
+    private static async Task<Results<Ok<QueueReply>, ResourceNotFound>> PauseAsync(
         NameInPath path,
         KeyInHeader key,
         QueueRecipe queues,
@@ -169,11 +156,11 @@ internal static class QueueEndpoints
     ) =>
         await queues.PauseAsync(path.Name, pauses: true, key.Request, cancellationToken) is { } queue
             ? TypedResults.Ok(queue.ToReply())
-            : new QueueNotFound(path.Name);
+            : QueueProblems.NotFound(path.Name);
 
     /// <summary>Resume a queue</summary>
     /// <remarks>Resumes delivery from a paused queue. Waiting consumers receive messages immediately.</remarks>
-    private static async Task<Results<Ok<QueueReply>, QueueNotFound>> ResumeAsync(
+    private static async Task<Results<Ok<QueueReply>, ResourceNotFound>> ResumeAsync(
         NameInPath path,
         KeyInHeader key,
         QueueRecipe queues,
@@ -181,7 +168,7 @@ internal static class QueueEndpoints
     ) =>
         await queues.PauseAsync(path.Name, pauses: false, key.Request, cancellationToken) is { } queue
             ? TypedResults.Ok(queue.ToReply())
-            : new QueueNotFound(path.Name);
+            : QueueProblems.NotFound(path.Name);
 
     /// <summary>Enqueue messages</summary>
     /// <remarks>
@@ -265,7 +252,7 @@ internal static class QueueEndpoints
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? delay = Durations.FromMilliseconds(command.Body.DelayMs);
         IReadOnlyList<string> lost = await queues.NackAsync(
             command.Name,
             leases,
@@ -291,7 +278,7 @@ internal static class QueueEndpoints
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        TimeSpan? lease = command.Body.LeaseMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? lease = Durations.FromMilliseconds(command.Body.LeaseMs);
         IReadOnlyList<string> lost = await queues.ExtendAsync(command.Name, leases, lease, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
@@ -312,7 +299,7 @@ internal static class QueueEndpoints
     )
     {
         Subscription<QueueEvent> events = await queues.Messages.ListenAsync(path.Name, last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, QueueTranslation.ToSent);
     }
 
     private static Tagged<Ok<QueueReply>> Tagged(QueueState queue) => TypedResults.Ok(queue.ToReply()).WithETag(queue.Version);

@@ -31,6 +31,8 @@ internal static class QueueProblems
         "The message is leased",
         "The message is leased to a consumer and was not changed. To delete it anyway, use force=true."
     );
+
+    internal static ResourceNotFound NotFound(string name) => new($"The queue '{name}' does not exist. The first enqueue creates it.");
 }
 
 /// <summary>404: the queue or the message does not exist.</summary>
@@ -52,20 +54,4 @@ internal sealed class MessageLeased()
 {
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(QueueProblems.MessageLeased));
-}
-
-/// <summary>412: the queue's settings do not meet the If-Match or If-None-Match condition.</summary>
-internal sealed class QueueChanged(string name)
-    : ProblemResult(
-        ProblemKind.PreconditionFailed,
-        $"The queue '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
-    );
-
-/// <summary>404: the queue does not exist.</summary>
-internal sealed class QueueNotFound(string name)
-    : ProblemResult(ProblemKind.NotFound, $"The queue '{name}' does not exist. The first enqueue creates it."),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
 }

@@ -1,11 +1,9 @@
 using System.Diagnostics;
-using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Responses;
 using LockService.Contracts;
 using LockService.Contracts.Queues;
 using LockService.Recipes.Queues;
-using LockService.Store.Feeds;
 
 namespace LockService.Api.Queues;
 
@@ -26,7 +24,7 @@ internal static class QueueTranslation
         {
             Priority = (int)message.Priority,
             Delay = TimeSpan.FromMilliseconds(message.DelayMs),
-            TimeToLive = message.TtlMs is { } ttl ? TimeSpan.FromMilliseconds(ttl) : null,
+            TimeToLive = Durations.FromMilliseconds(message.TtlMs),
             DeduplicationKey = message.DeduplicationKey,
             GroupId = message.GroupId,
             Traceparent = traceparent,
@@ -74,19 +72,10 @@ internal static class QueueTranslation
             queue.WithoutProgress > Durations.Stall ? queue.WithoutProgress.ToMilliseconds() : null
         );
 
-    internal static EventStream ToStream(this Subscription<QueueEvent> events) =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
-        );
-
-    private static SentEvent ToSent(QueueEvent change) =>
+    internal static SentEvent ToSent(QueueEvent change) =>
         change.State is { } state
-            ? new("resync", change.Id, JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<QueueReply>()))
-            : new(
-                "dead-lettered",
-                change.Id,
-                JsonSerializer.SerializeToUtf8Bytes(new QueueEventReply(change.Name, change.MessageId!), ContractJson.Of<QueueEventReply>())
-            );
+            ? SentEvent.Of("resync", change.Id, state.ToReply())
+            : SentEvent.Of("dead-lettered", change.Id, new QueueEventReply(change.Name, change.MessageId!));
 
     private static QueueSettingsReply ToReply(this QueueSettings settings) =>
         new(

@@ -42,11 +42,7 @@ internal readonly record struct AnyBody(string Name, byte[] Bytes, string Conten
             errors.Add(HeaderNames.ContentType, $"must be ASCII, but is {ValidationErrors.Quote(type)}.");
         }
 
-        if (!errors.None)
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
-
+        errors.ThrowIfAny();
         byte[] bytes = await BodyBytes.CopyAsync(context.Request, MaxBytes, s_tooLarge, context.RequestAborted);
         KeyedRequest? key = null;
         if (context.Request.Headers.ContainsKey(IdempotencyKey.Header))

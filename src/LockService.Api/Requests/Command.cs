@@ -68,11 +68,7 @@ internal static class CommandBody
             ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
         T body = await RequestBody<T>.ReadAsync(context.Request, digest, errors, resources, context.RequestAborted);
-        if (!errors.None)
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
-
+        errors.ThrowIfAny();
         if (body is IOwnedRequest { Owner: { } owner })
         {
             context.Features.Set(new RequestOwner(owner));

@@ -1,7 +1,5 @@
 using System.Reflection;
-using LockService.Api.Problems;
 using Microsoft.AspNetCore.Http.Metadata;
-using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
@@ -10,25 +8,8 @@ internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameter
 {
     private const string Parameter = "force";
 
-    public static ValueTask<ForceInQuery> BindAsync(HttpContext context)
-    {
-        var errors = new RequestErrors();
-        string? text = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
-        if (text is not (null or "true" or "false"))
-        {
-            errors.Add(Parameter, "must be true or false.");
-        }
-
-        return errors.None ? new(new ForceInQuery(text == "true")) : throw new ProblemException(new InvalidRequest(errors));
-    }
+    public static ValueTask<ForceInQuery> BindAsync(HttpContext context) => new(new ForceInQuery(QueryFlags.Read(context, Parameter)));
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
-        builder.Metadata.Add(
-            new ParameterMetadata(
-                ParameterLocation.Query,
-                Parameter,
-                "Delete even if there are active leases.",
-                new() { Type = JsonSchemaType.Boolean, Default = false }
-            )
-        );
+        builder.Metadata.Add(QueryFlags.Describe(Parameter, "Delete even if there are active leases."));
 }

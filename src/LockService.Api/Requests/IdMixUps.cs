@@ -25,10 +25,7 @@ internal static class IdMixUps
             }
         }
 
-        if (errors is not null)
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
+        errors?.ThrowIfAny();
     }
 
     private static string? Explain(HttpContext context, NamedLease lease)

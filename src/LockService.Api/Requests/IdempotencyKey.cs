@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using LockService.Api.Access;
+using LockService.Api.Limits;
 using LockService.Api.Problems;
 using LockService.Store;
 using LockService.Store.Requests;
@@ -159,7 +160,7 @@ internal static class IdempotencyKeyExtensions
         }
     );
 
-    /// <summary>Accepts the idempotency key on the endpoint, and documents it and its errors.</summary>
+    /// <summary>Declares a write: accepts the idempotency key, and documents it, its errors and the unknown outcome.</summary>
     internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithMetadata(
@@ -171,11 +172,16 @@ internal static class IdempotencyKeyExtensions
                 )
             )
             .WithProblem<IdempotencyInProgressException>(ProblemKind.IdempotencyInProgress)
-            .WithProblems(ProblemKind.IdempotencyMismatch);
+            .WithProblems(ProblemKind.OutcomeUnknown, ProblemKind.IdempotencyMismatch);
 
     /// <summary>
-    /// Accepts an idempotency key on an endpoint that only renews or ends a lease, so that a client can send a key with every write.
+    /// Declares a write that only renews or ends leases (see <see cref="ServesHolders"/>). It is safe to repeat, so it ignores an
+    /// idempotency key, but accepts one so that a client can send a key with every write.
     /// </summary>
-    internal static RouteHandlerBuilder IgnoringIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(new TakesIdempotencyKey(), s_parameter);
+    internal static RouteHandlerBuilder RenewingOrEndingLeases(this RouteHandlerBuilder endpoint) =>
+        endpoint
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .WithMetadata(new TakesIdempotencyKey(), s_parameter)
+            .ServingHolders();
 }

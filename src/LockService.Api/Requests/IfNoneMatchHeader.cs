@@ -36,9 +36,9 @@ internal readonly record struct IfNoneMatchHeader(IReadOnlyList<string>? Tags) :
             return new(new IfNoneMatchHeader([.. tags.Select(tag => tag.Tag.Value!)]));
         }
 
-        var errors = new RequestErrors();
-        errors.Add(Header, "must be * or a list of entity tags in double quotes, as returned in the ETag header.");
-        throw new ProblemException(new InvalidRequest(errors));
+        throw new ProblemException(
+            InvalidRequest.For(Header, "must be * or a list of entity tags in double quotes, as returned in the ETag header.")
+        );
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>

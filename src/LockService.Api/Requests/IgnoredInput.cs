@@ -31,9 +31,7 @@ internal sealed class IgnoredInput(RequestDelegate next)
         )
         {
             // The headers are not enough to tell: a chunked or HTTP/2 body may turn out to be empty.
-            var errors = new RequestErrors();
-            errors.Add("body", $"must be empty, because this operation takes none.{AdviceFor(request)}");
-            var rejection = new InvalidRequest(errors);
+            var rejection = InvalidRequest.For("body", $"must be empty, because this operation takes none.{AdviceFor(request)}");
             if (!IsEmpty(await BodyBytes.CopyAsync(request, MaxEmptyBytes, rejection, context.RequestAborted)))
             {
                 throw new ProblemException(rejection);

@@ -9,6 +9,14 @@ internal sealed class InvalidRequest : ProblemResult
     internal InvalidRequest(RequestErrors errors)
         : base(KindOf(errors), DetailOf(errors), new Problem { Errors = errors.ByField }) => Index = errors.Index;
 
+    /// <summary>A request with one error. The message continues a sentence that starts with the field's name.</summary>
+    internal static InvalidRequest For(string field, string message)
+    {
+        var errors = new RequestErrors();
+        errors.Add(field, message);
+        return new InvalidRequest(errors);
+    }
+
     private static ProblemKind KindOf(RequestErrors errors) => errors.OnlyTooLarge ? ProblemKind.TooLarge : ProblemKind.InvalidRequest;
 
     private static string DetailOf(RequestErrors errors)

@@ -14,7 +14,8 @@ internal readonly record struct NameInPath(string Name)
     {
         var errors = new RequestErrors();
         string name = Read(context, errors);
-        return errors.None ? new(new NameInPath(name)) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(new NameInPath(name));
     }
 
     /// <summary>

@@ -5,7 +5,6 @@ using LockService.Api.Limits;
 using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Contracts;
-using LockService.Contracts.Validation;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Primitives;
@@ -50,10 +49,11 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         var errors = new RequestErrors();
         _context = context;
         _prefix = ReadName(context.Request.Query, PrefixParameter, errors);
-        _limit = ReadLimit(context.Request.Query, errors);
+        _limit = ReadLimit(context, errors);
         _after = ReadName(context.Request.Query, AfterParameter, errors);
         _isOneLevel = ReadDelimiter(context.Request.Query, errors);
-        _readable = errors.None ? AccessCheck.ReadableNames(context, _prefix) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        _readable = AccessCheck.ReadableNames(context, _prefix);
     }
 
     public static ValueTask<PageQuery> BindAsync(HttpContext context) => new(new PageQuery(context));
@@ -69,7 +69,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     {
         if (hasBodies || _limit > DefaultLimit)
         {
-            await _context.RequestServices.GetRequiredService<AcquireLargeResponseSlot>()(_context);
+            await _context.RequestServices.GetRequiredService<UnreadResponses>().AcquireSlotAsync(_context);
         }
 
         var items = new List<T>();
@@ -142,9 +142,8 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         }
 
         IReadOnlyList<NamePattern> readable = _readable;
-        return errors.None
-            ? listen(_prefix, name => readable.Any(names => names.Matches(name)))
-            : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return listen(_prefix, name => readable.Any(names => names.Matches(name)));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
@@ -198,20 +197,8 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         return value;
     }
 
-    internal static int ReadLimit(IQueryCollection query, RequestErrors errors)
-    {
-        if (ReadOne(query, LimitParameter, errors) is not { } text)
-        {
-            return DefaultLimit;
-        }
-
-        if (!int.TryParse(text, RequestJson.IntegerStyles, CultureInfo.InvariantCulture, out int limit) || limit is < 1 or > MaxLimit)
-        {
-            errors.Add(LimitParameter, $"must be an integer from 1 to {MaxLimit}, but is {ValidationErrors.Quote(text)}.");
-        }
-
-        return limit;
-    }
+    internal static int ReadLimit(HttpContext context, RequestErrors errors) =>
+        (int?)QueryNumbers.Read(context, LimitParameter, 1, MaxLimit, errors) ?? DefaultLimit;
 
     internal static string? ReadOne(IQueryCollection query, string parameter, RequestErrors errors)
     {

@@ -34,7 +34,8 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
             (0, _) => FromNoneMatch(noneMatch, errors),
             _ => Contradictory(errors),
         };
-        return errors.None ? new(found) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(found);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

@@ -92,9 +92,7 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
         switch (response.StatusCode)
         {
             case StatusCodes.Status404NotFound when context.Request.Path.Value!.Contains("//", StringComparison.Ordinal):
-                var errors = new RequestErrors();
-                errors.Add("path", "has an empty segment; a name has at least one character.");
-                return new InvalidRequest(errors);
+                return InvalidRequest.For("path", "has an empty segment; a name has at least one character.");
             case StatusCodes.Status404NotFound:
                 return new ProblemResult(ProblemKind.NotFound, $"There is no route '{path}'. {HintFor(context)}");
             case StatusCodes.Status405MethodNotAllowed:

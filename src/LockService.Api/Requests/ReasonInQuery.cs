@@ -1,5 +1,5 @@
 using System.Reflection;
-using LockService.Api.Problems;
+using LockService.Api.Connections;
 using LockService.Contracts.Validation;
 using LockService.Recipes.Leases;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -30,10 +30,19 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
             errors.Add(Parameter, "is given more than once.");
         }
 
-        return errors.None ? new(new ReasonInQuery(values[0])) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(new ReasonInQuery(values[0]));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(Describe());
+
+    internal ForceReleaseOptions ToOptions(HttpContext context, KeyInHeader key) =>
+        new()
+        {
+            Caller = CallerAddress.NameOf(context),
+            Reason = Reason,
+            Key = key.Request,
+        };
 
     internal static ParameterMetadata Describe() =>
         new(ParameterLocation.Query, Parameter, "The reason for this action, recorded in the audit log.", s_format.ToSchema());

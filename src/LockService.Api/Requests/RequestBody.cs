@@ -120,12 +120,7 @@ internal static class RequestBody<T>
             );
         if (!json)
         {
-            throw new ProblemException(
-                new ProblemResult(
-                    ProblemKind.UnsupportedMediaType,
-                    "The request body must be JSON in UTF-8, sent with Content-Type: application/json."
-                )
-            );
+            throw new ProblemException(new ProblemResult(ProblemKind.UnsupportedMediaType, ProblemKind.UnsupportedMediaType.Example));
         }
     }
 }

@@ -1,3 +1,4 @@
+using LockService.Api.Problems;
 using LockService.Contracts.Validation;
 
 namespace LockService.Api.Requests;
@@ -48,6 +49,15 @@ internal sealed class RequestErrors
     {
         _tooLarge = true;
         Add(field, message);
+    }
+
+    /// <exception cref="ProblemException">The request has errors.</exception>
+    internal void ThrowIfAny()
+    {
+        if (!None)
+        {
+            throw new ProblemException(new InvalidRequest(this));
+        }
     }
 
     /// <summary>Checks a string against a format and records the error, if any. Null is valid.</summary>

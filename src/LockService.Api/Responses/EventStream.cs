@@ -1,7 +1,10 @@
 using System.Buffers;
 using System.Reflection;
 using System.Text;
+using System.Text.Json;
+using LockService.Contracts;
 using LockService.Store;
+using LockService.Store.Feeds;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -24,6 +27,13 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
 
     /// <summary>The delay after a failed read, which prevents a busy loop while ZooKeeper is unavailable.</summary>
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Streams a subscription's events, and disposes the subscription at the end.</summary>
+    internal static EventStream Of<TEvent>(Subscription<TEvent> events, Func<TEvent, SentEvent> toSent)
+        where TEvent : CoordinationEvent =>
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(toSent)]
+        );
 
     public async Task ExecuteAsync(HttpContext httpContext)
     {
@@ -98,4 +108,8 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
 /// <param name="Type">The event's name.</param>
 /// <param name="Id">The event's id, which a client sends as Last-Event-ID to resume the stream.</param>
 /// <param name="Data">The event's data, as UTF-8 JSON.</param>
-internal readonly record struct SentEvent(string Type, string Id, byte[] Data);
+internal readonly record struct SentEvent(string Type, string Id, byte[] Data)
+{
+    internal static SentEvent Of<T>(string type, string id, T reply) =>
+        new(type, id, JsonSerializer.SerializeToUtf8Bytes(reply, ContractJson.Of<T>()));
+}

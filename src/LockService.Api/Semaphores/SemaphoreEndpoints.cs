@@ -1,7 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Connections;
 using LockService.Api.Http;
-using LockService.Api.Limits;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
@@ -35,26 +34,11 @@ internal static class SemaphoreEndpoints
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys();
-        semaphores
-            .MapPost("/{name}/renew", RenewAsync)
-            .WithName("renewPermits")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
-        semaphores
-            .MapPost("/{name}/release", ReleaseAsync)
-            .WithName("releasePermits")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
+        semaphores.MapPost("/{name}/renew", RenewAsync).WithName("renewPermits").RenewingOrEndingLeases();
+        semaphores.MapPost("/{name}/release", ReleaseAsync).WithName("releasePermits").RenewingOrEndingLeases();
         semaphores.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getSemaphore").AllowStaleReads();
         semaphores.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listSemaphores").AllowStaleReads();
-        semaphores
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("removeSemaphore")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        semaphores.MapDelete("/{name}", RemoveAsync).WithName("removeSemaphore").TakingIdempotencyKeys().TakingReasons();
         semaphores.MapGet("/{name}/events", ListenAsync).WithName("listenToSemaphore").WithProblems(ProblemKind.TooManyWaiters);
     }
 
@@ -64,7 +48,7 @@ internal static class SemaphoreEndpoints
     /// permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. The
     /// semaphore exists until you delete it.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, SemaphoreChanged>> SetAsync(
+    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, PreconditionFailed>> SetAsync(
         Command<SetSemaphoreRequest> command,
         Preconditions conditions,
         SemaphoreRecipe semaphores,
@@ -78,7 +62,7 @@ internal static class SemaphoreEndpoints
             command.Key,
             cancellationToken
         );
-        return state is null ? new SemaphoreChanged(command.Name) : Tagged(state);
+        return state is null ? new PreconditionFailed("semaphore", command.Name) : Tagged(state);
     }
 
     /// <summary>Acquire permits</summary>
@@ -88,7 +72,7 @@ internal static class SemaphoreEndpoints
     /// valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the
     /// semaphore if it does not exist.
     /// </remarks>
-    private static async Task<Results<Ok<PermitLeaseReply>, NoPermits, LimitMismatch, SemaphoreNotFound, LeaseLost>> AcquireAsync(
+    private static async Task<Results<Ok<PermitLeaseReply>, NoPermits, LimitMismatch, ResourceNotFound, LeaseLost>> AcquireAsync(
         Command<AcquirePermitsRequest> command,
         SemaphoreRecipe semaphores,
         HttpContext context,
@@ -110,7 +94,7 @@ internal static class SemaphoreEndpoints
                 limit,
                 $"The semaphore '{command.Name}' has {limit} permits, but the request specifies a different limit."
             ),
-            PermitResult.NotFound => new SemaphoreNotFound(command.Name),
+            PermitResult.NotFound => SemaphoreProblems.NotFound(command.Name),
             _ => new LeaseLost(),
         };
     }
@@ -126,7 +110,7 @@ internal static class SemaphoreEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
         PermitGrant? grant = await semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
@@ -141,7 +125,7 @@ internal static class SemaphoreEndpoints
     /// The read is linearizable. The `ETag` covers only the limit, so `If-None-Match` returns 304 even if the holders have changed. A
     /// semaphore that was created implicitly by acquire has no `ETag`.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, NotModified, SemaphoreNotFound>> GetAsync(
+    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, NotModified, ResourceNotFound>> GetAsync(
         NameInPath path,
         IfNoneMatchHeader known,
         SemaphoreRecipe semaphores,
@@ -151,7 +135,7 @@ internal static class SemaphoreEndpoints
         SemaphoreState? state = await semaphores.GetAsync(path.Name, cancellationToken);
         if (state is null)
         {
-            return new SemaphoreNotFound(path.Name);
+            return SemaphoreProblems.NotFound(path.Name);
         }
 
         return NotModified.IfKnown(known, state.Version) is { } unchanged ? unchanged : Tagged(state);
@@ -182,7 +166,7 @@ internal static class SemaphoreEndpoints
     /// Fails with `in-use` if the semaphore has holders or waiters. With `force=true`, all leases are revoked instead, waiters get 404, and
     /// the caller is logged. A semaphore that was created implicitly by acquire is deleted automatically once it is unused.
     /// </remarks>
-    private static async Task<Results<NoContent, SemaphoreNotFound, SemaphoreInUse, SemaphoreChanged>> RemoveAsync(
+    private static async Task<Results<NoContent, ResourceNotFound, SemaphoreInUse, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         ForceInQuery force,
         Preconditions conditions,
@@ -197,9 +181,9 @@ internal static class SemaphoreEndpoints
         return await semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
-            RemoveResult.NotFound => new SemaphoreNotFound(path.Name),
+            RemoveResult.NotFound => SemaphoreProblems.NotFound(path.Name),
             RemoveResult.InUse => new SemaphoreInUse(path.Name),
-            _ => new SemaphoreChanged(path.Name),
+            _ => new PreconditionFailed("semaphore", path.Name),
         };
     }
 
@@ -218,7 +202,7 @@ internal static class SemaphoreEndpoints
     )
     {
         Subscription<SemaphoreEvent> events = await semaphores.ListenAsync(path.Name, last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, SemaphoreTranslation.ToSent);
     }
 
     private static Tagged<Ok<SemaphoreReply>> Tagged(SemaphoreState state) => TypedResults.Ok(state.ToReply()).WithETag(state.Version);

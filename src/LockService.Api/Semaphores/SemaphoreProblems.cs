@@ -32,12 +32,11 @@ internal static class SemaphoreProblems
         RetryAfter = TimeSpan.FromSeconds(1),
     };
 
-    internal static InvalidRequest TooMany(long permits, int limit)
-    {
-        var errors = new RequestErrors();
-        errors.Add("permits", $"must be an integer from 1 to {limit}, but is {permits}.");
-        return new InvalidRequest(errors);
-    }
+    internal static InvalidRequest TooMany(long permits, int limit) =>
+        InvalidRequest.For("permits", $"must be an integer from 1 to {limit}, but is {permits}.");
+
+    internal static ResourceNotFound NotFound(string name) =>
+        new($"The semaphore '{name}' does not exist. Create it with PUT, or send a limit with the acquire request.");
 }
 
 /// <summary>409: too few permits are available. The response lists the holders and counts the waiters.</summary>
@@ -61,18 +60,6 @@ internal sealed class NoPermits : ProblemResult, IEndpointMetadataProvider
         builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.NoPermits));
 }
 
-/// <summary>404: the semaphore was not created with PUT and is not in use.</summary>
-internal sealed class SemaphoreNotFound(string name)
-    : ProblemResult(
-        ProblemKind.NotFound,
-        $"The semaphore '{name}' does not exist. Create it with PUT, or send a limit with the acquire request."
-    ),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
-}
-
 /// <summary>409: the semaphore cannot be deleted because it has holders or waiters.</summary>
 internal sealed class SemaphoreInUse(string name)
     : ProblemResult(
@@ -84,10 +71,3 @@ internal sealed class SemaphoreInUse(string name)
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.InUse));
 }
-
-/// <summary>412: the semaphore's settings do not meet the If-Match or If-None-Match condition.</summary>
-internal sealed class SemaphoreChanged(string name)
-    : ProblemResult(
-        ProblemKind.PreconditionFailed,
-        $"The semaphore '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
-    );

@@ -1,11 +1,8 @@
-using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Locks;
 using LockService.Api.Responses;
-using LockService.Contracts;
 using LockService.Contracts.Semaphores;
 using LockService.Recipes.Semaphores;
-using LockService.Store.Feeds;
 using LockService.Store.Requests;
 
 namespace LockService.Api.Semaphores;
@@ -60,19 +57,15 @@ internal static class SemaphoreTranslation
     internal static PermitHolderReply ToReply(this PermitHolder holder) =>
         new(holder.Owner, holder.Permits, holder.FencingToken, holder.AcquiredAt, holder.Remaining.ToMilliseconds(), holder.Metadata);
 
-    internal static EventStream ToStream(this Subscription<SemaphoreEvent> events) =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
-        );
-
-    private static SentEvent ToSent(SemaphoreEvent change)
+    internal static SentEvent ToSent(SemaphoreEvent change)
     {
-        byte[] data = change.State is { } state
-            ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<SemaphoreReply>())
-            : JsonSerializer.SerializeToUtf8Bytes(
-                new SemaphoreEventReply(change.Name, change.Owner, change.Permits, change.FencingToken, change.Remaining?.ToMilliseconds()),
-                ContractJson.Of<SemaphoreEventReply>()
+        string type = LockEventStream.NameOf(change.Type);
+        return change.State is { } state
+            ? SentEvent.Of(type, change.Id, state.ToReply())
+            : SentEvent.Of(
+                type,
+                change.Id,
+                new SemaphoreEventReply(change.Name, change.Owner, change.Permits, change.FencingToken, change.Remaining?.ToMilliseconds())
             );
-        return new SentEvent(LockEventStream.NameOf(change.Type), change.Id, data);
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using LockService.Api.OpenApi;
 
 namespace LockService.Api.Service;
 
@@ -14,8 +15,7 @@ internal static partial class ProblemEntries
 
     private static Dictionary<string, string> Read()
     {
-        using var page = new StreamReader(typeof(ProblemEntries).Assembly.GetManifestResourceStream("troubleshooting.md")!);
-        string section = page.ReadToEnd().Split("\n## Problems by code\n")[1].Split("\n## ")[0];
+        string section = ContractDocument.ReadResource("troubleshooting.md").Split("\n## Problems by code\n")[1].Split("\n## ")[0];
         return section
             .Split("\n### ")
             .Skip(1)

@@ -3,7 +3,6 @@ using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Settings;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Microsoft.Extensions.Options;
 
 // A namespace named LockService.Api.Console would hide System.Console throughout this project.
 namespace LockService.Api.WebConsole;
@@ -59,7 +58,7 @@ internal static class ConsoleEndpoints
 
         if (file == Page)
         {
-            FeatureOptions features = context.RequestServices.GetRequiredService<IOptions<FeatureOptions>>().Value;
+            FeatureOptions features = context.RequestServices.GetOptions<FeatureOptions>();
             string page = Encoding.UTF8.GetString(content);
             content = Encoding.UTF8.GetBytes(
                 page.Replace("{{disabled-features}}", FeatureOptions.Format(features.Disabled), StringComparison.Ordinal)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using LockService.Cli.Output;
 using LockService.Client;
@@ -20,7 +19,7 @@ internal static class OwnerCommand
         get.Reads(async context =>
         {
             string text = context.Get(owner);
-            Row[] rows = await ReadAsync(context.Client, default)
+            Row[] rows = await ReadAsync(context.Client)
                 .Where(role => role.Owner.Contains(text, StringComparison.OrdinalIgnoreCase))
                 .Select(RowOf)
                 .ToArrayAsync();
@@ -34,12 +33,9 @@ internal static class OwnerCommand
         return new Command("owner", "Find everything that one client holds or waits for.") { get };
     }
 
-    private static async IAsyncEnumerable<OwnerRole> ReadAsync(
-        LockServiceClient client,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    private static async IAsyncEnumerable<OwnerRole> ReadAsync(LockServiceClient client)
     {
-        await foreach (ListedLockReply held in client.Locks.ListAsync(cancellationToken: cancellationToken))
+        await foreach (ListedLockReply held in client.Locks.ListAsync())
         {
             foreach (HolderReply holder in held.Holders)
             {
@@ -48,12 +44,12 @@ internal static class OwnerCommand
         }
 
         // A waiter is listed once for each client that blocks it.
-        foreach (WaitReply wait in (await client.Locks.GetWaitsAsync(cancellationToken)).Items.DistinctBy(wait => (wait.Lock, wait.Waiter)))
+        foreach (WaitReply wait in (await client.Locks.GetWaitsAsync()).Items.DistinctBy(wait => (wait.Lock, wait.Waiter)))
         {
             yield return new("locks", wait.Lock, wait.Waiter, "waiter");
         }
 
-        await foreach (SemaphoreReply semaphore in client.Semaphores.ListAsync(cancellationToken: cancellationToken))
+        await foreach (SemaphoreReply semaphore in client.Semaphores.ListAsync())
         {
             foreach (string holder in semaphore.Holders.Select(holder => holder.Owner))
             {
@@ -61,7 +57,7 @@ internal static class OwnerCommand
             }
         }
 
-        await foreach (ElectionReply election in client.Elections.ListAsync(cancellationToken: cancellationToken))
+        await foreach (ElectionReply election in client.Elections.ListAsync())
         {
             if (election.Leader is { } leader)
             {
@@ -74,7 +70,7 @@ internal static class OwnerCommand
             }
         }
 
-        await foreach (GroupReply group in client.Groups.ListAsync(cancellationToken: cancellationToken))
+        await foreach (GroupReply group in client.Groups.ListAsync())
         {
             foreach (string member in group.Members.Select(member => member.Member))
             {

@@ -16,7 +16,7 @@ internal static class ReadCommands
         return new CliCommand("get", $"Show the state of one {kind.Noun}.", $"lockctl {kind.Noun} get {example}") { name }.Reads(
             async context =>
             {
-                Row row = await kind.Get(context.Client, context.Get(name), default)
+                Row row = await kind.Get(context.Client, context.Get(name))
                     ?? throw CommandContext.NotFound($"There is no {kind.Noun} '{context.Get(name)}'.");
                 await context.PrintTableAsync([row], kind.Columns);
             }
@@ -28,10 +28,7 @@ internal static class ReadCommands
         var oneLevel = new Option<bool>("--one-level") { Description = "Treat slashes as directories, and list only one level." };
         return new CliCommand("list", description, $"lockctl {kind.Noun} list --prefix shop/") { CommonOptions.Prefix, oneLevel }.Reads(
             context =>
-                context.PrintTableAsync(
-                    kind.List(context.Client, context.Get(CommonOptions.Prefix), context.Get(oneLevel), default),
-                    kind.Columns
-                )
+                context.PrintTableAsync(kind.List(context.Client, context.Get(CommonOptions.Prefix), context.Get(oneLevel)), kind.Columns)
         );
     }
 
@@ -42,8 +39,8 @@ internal static class ReadCommands
         return new CliCommand("watch", description, $"lockctl {kind.Noun} watch {example}") { name }.Reads(async context =>
         {
             // The event stream retries without a limit. This read makes a wrong URL fail quickly.
-            await kind.Get(context.Client, context.Get(name), default);
-            await foreach (Row row in kind.Watch!(context.Client, context.Get(name), default))
+            await kind.Get(context.Client, context.Get(name));
+            await foreach (Row row in kind.Watch!(context.Client, context.Get(name)))
             {
                 IEnumerable<string> cells = row.Cells.Zip(s_eventWidths, (cell, width) => PrintableText.Escape(cell).PadRight(width));
                 Console.WriteLine(context.IsJson ? row.Json : string.Join("  ", cells).TrimEnd());

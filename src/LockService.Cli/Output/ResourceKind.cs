@@ -21,9 +21,9 @@ namespace LockService.Cli.Output;
 internal sealed record ResourceKind(
     string Noun,
     string[] Columns,
-    Func<LockServiceClient, string, bool, CancellationToken, IAsyncEnumerable<Row>> List,
-    Func<LockServiceClient, string, CancellationToken, Task<Row?>> Get,
-    Func<LockServiceClient, string, CancellationToken, IAsyncEnumerable<Row>>? Watch = null
+    Func<LockServiceClient, string, bool, IAsyncEnumerable<Row>> List,
+    Func<LockServiceClient, string, Task<Row?>> Get,
+    Func<LockServiceClient, string, IAsyncEnumerable<Row>>? Watch = null
 )
 {
     private const int MaxNamedWaiters = 10;
@@ -32,18 +32,18 @@ internal sealed record ResourceKind(
         new(
             "lock",
             ["lock", "held by", "token", "held for", "expires in", "waiting"],
-            (client, prefix, isOneLevel, stop) =>
-                RowsOf(client.Locks.ListAsync(prefix, stop), isOneLevel, state =>
+            (client, prefix, isOneLevel) =>
+                RowsOf(client.Locks.ListAsync(prefix), isOneLevel, state =>
                     Row.Of(state, CellsOf(state.Name, state.Holders, Number(state.QueueLength), state.LockDelayRemainingMs))
                 ),
-            async (client, name, stop) =>
+            async (client, name) =>
             {
-                var state = await client.Locks.GetAsync(name, stop);
+                var state = await client.Locks.GetAsync(name);
                 return Row.Of(state, CellsOf(state.Name, state.Holders, WaitersOf(state), state.LockDelayRemainingMs));
             },
-            (client, name, stop) =>
+            (client, name) =>
                 client
-                    .Locks.WatchAsync(name, stop)
+                    .Locks.WatchAsync(name)
                     .Select(update =>
                         EventOf(
                             update,
@@ -57,11 +57,11 @@ internal sealed record ResourceKind(
         new(
             "semaphore",
             ["semaphore", "available", "limit", "held by", "waiting"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Semaphores.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Semaphores.GetAsync(name, stop) is { } semaphore ? RowOf(semaphore) : null,
-            (client, name, stop) =>
+            (client, prefix, isOneLevel) => RowsOf(client.Semaphores.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => await client.Semaphores.GetAsync(name) is { } semaphore ? RowOf(semaphore) : null,
+            (client, name) =>
                 client
-                    .Semaphores.WatchAsync(name, stop)
+                    .Semaphores.WatchAsync(name)
                     .Select(update =>
                         EventOf(
                             update,
@@ -75,11 +75,11 @@ internal sealed record ResourceKind(
         new(
             "election",
             ["election", "leader", "term", "expires in", "candidates"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Elections.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => RowOf(await client.Elections.GetAsync(name, stop)),
-            (client, name, stop) =>
+            (client, prefix, isOneLevel) => RowsOf(client.Elections.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => RowOf(await client.Elections.GetAsync(name)),
+            (client, name) =>
                 client
-                    .Elections.WatchAsync(name, stop)
+                    .Elections.WatchAsync(name)
                     .Select(update => EventOf(update, update.Change?.Candidate ?? update.State?.Leader?.Candidate, update.Change?.Term))
         );
 
@@ -87,11 +87,11 @@ internal sealed record ResourceKind(
         new(
             "group",
             ["group", "members", "generation"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Groups.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => RowOf(await client.Groups.GetAsync(name, stop)),
-            (client, name, stop) =>
+            (client, prefix, isOneLevel) => RowsOf(client.Groups.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => RowOf(await client.Groups.GetAsync(name)),
+            (client, name) =>
                 client
-                    .Groups.WatchAsync(name, stop)
+                    .Groups.WatchAsync(name)
                     .Select(update =>
                         EventOf(update, update.Change?.Member ?? Names(update.State?.Members.Select(member => member.Member)), null)
                     )
@@ -101,37 +101,33 @@ internal sealed record ResourceKind(
         new(
             "queue",
             ["queue", "ready", "delayed", "leased", "dead", "oldest"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Queues.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Queues.GetAsync(name, stop) is { } queue ? RowOf(queue) : null
+            (client, prefix, isOneLevel) => RowsOf(client.Queues.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => await client.Queues.GetAsync(name) is { } queue ? RowOf(queue) : null
         );
 
     internal static ResourceKind Counters { get; } =
         new(
             "counter",
             ["counter", "value", "modified", "expires in"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Counters.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Counters.GetAsync(name, stop) is { } counter ? RowOf(counter) : null
+            (client, prefix, isOneLevel) => RowsOf(client.Counters.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => await client.Counters.GetAsync(name) is { } counter ? RowOf(counter) : null
         );
 
     internal static ResourceKind RateLimits { get; } =
         new(
             "rate-limit",
             ["rate limit", "remaining", "burst", "full in"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.RateLimits.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.RateLimits.GetAsync(name, stop) is { } limit ? RowOf(limit) : null
+            (client, prefix, isOneLevel) => RowsOf(client.RateLimits.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) => await client.RateLimits.GetAsync(name) is { } limit ? RowOf(limit) : null
         );
 
     internal static ResourceKind Config { get; } =
         new(
             "config",
             ["key", "version", "bytes", "type", "modified", "by"],
-            (client, prefix, isOneLevel, stop) =>
-                RowsOf(client.Configuration.ListAsync(prefix, cancellationToken: stop), isOneLevel, RowOf),
-            async (client, name, stop) =>
-                await client.Configuration.ListAsync(name, cancellationToken: stop).FirstOrDefaultAsync(item => item.Key == name, stop)
-                    is { } found
-                    ? RowOf(found)
-                    : null
+            (client, prefix, isOneLevel) => RowsOf(client.Configuration.ListAsync(prefix), isOneLevel, RowOf),
+            async (client, name) =>
+                await client.Configuration.ListAsync(name).FirstOrDefaultAsync(item => item.Key == name) is { } found ? RowOf(found) : null
         );
 
     internal static string[] VersionColumns => ["version", "bytes", "modified", "by", "comment"];

@@ -3,6 +3,7 @@ using LockService.Api.Requests;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
@@ -14,7 +15,7 @@ public sealed class PageQueryTests
     public async Task Page_with_a_delimiter_ends_when_its_values_reach_the_size_limit()
     {
         await using ServiceProvider services = new ServiceCollection()
-            .AddSingleton<AcquireLargeResponseSlot>(_ => Task.CompletedTask)
+            .AddSingleton(_ => new UnreadResponses(1 << 20, TimeProvider.System, NullLogger<UnreadResponses>.Instance))
             .BuildServiceProvider();
         var context = new DefaultHttpContext { RequestServices = services };
         context.Request.QueryString = new QueryString("?delimiter=/&limit=50");

@@ -45,12 +45,7 @@ internal static class ConfigEndpoints
             .WithCommandProblems()
             .TakingIdempotencyKeys()
             .TakingReasons();
-        config
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("removeConfig")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        config.MapDelete("/{name}", RemoveAsync).WithName("removeConfig").TakingIdempotencyKeys().TakingReasons();
         config
             .MapMethods("", Methods.GetAndHead, ListAsync)
             .WithName("listConfig")
@@ -67,7 +62,7 @@ internal static class ConfigEndpoints
     /// `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this
     /// binding.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<ConfigReply>>, Tagged<Created<ConfigReply>>, ConfigChanged>> PutAsync(
+    private static async Task<Results<Tagged<Ok<ConfigReply>>, Tagged<Created<ConfigReply>>, PreconditionFailed>> PutAsync(
         AnyBody body,
         Preconditions conditions,
         CommentInQuery comment,
@@ -80,7 +75,7 @@ internal static class ConfigEndpoints
         ConfigState? state = await configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key);
         if (state is null)
         {
-            return new ConfigChanged(body.Name);
+            return new PreconditionFailed("key", body.Name);
         }
 
         return state.Version == 1
@@ -95,7 +90,7 @@ internal static class ConfigEndpoints
     /// immediately. Without `If-None-Match`, `waitMs` waits for a missing key to be created. A response for a specific `version` has its
     /// own `ETag`, which cannot be used for conditional writes.
     /// </remarks>
-    private static async Task<Results<ConfigValueResult, NotModified, ConfigNotFound>> GetAsync(
+    private static async Task<Results<ConfigValueResult, NotModified, ResourceNotFound>> GetAsync(
         NameInPath path,
         ConfigQuery query,
         IfNoneMatchHeader known,
@@ -112,7 +107,7 @@ internal static class ConfigEndpoints
         ConfigValue? value = await configuration.GetAsync(path.Name, query.Version, versions, query.Wait, cancellationToken);
         if (value is null)
         {
-            return new ConfigNotFound(path.Name, query.Version);
+            return NotFound(path.Name, query.Version);
         }
 
         string tag = query.Version is null ? value.State.EntityTag() : value.State.EntityTagOfVersion();
@@ -125,20 +120,20 @@ internal static class ConfigEndpoints
     /// <remarks>
     /// Returns up to the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
     /// </remarks>
-    private static async Task<Results<Ok<ConfigHistoryReply>, ConfigNotFound>> ListVersionsAsync(
+    private static async Task<Results<Ok<ConfigHistoryReply>, ResourceNotFound>> ListVersionsAsync(
         NameInPath path,
         ConfigurationRecipe configuration,
         CancellationToken cancellationToken
     ) =>
         await configuration.ListVersionsAsync(path.Name, cancellationToken) is { } versions
             ? TypedResults.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]))
-            : new ConfigNotFound(path.Name, version: null);
+            : NotFound(path.Name, version: null);
 
     /// <summary>Roll back a configuration key</summary>
     /// <remarks>
     /// Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<ConfigReply>>, ConfigNotFound, ConfigChanged>> RollBackAsync(
+    private static async Task<Results<Tagged<Ok<ConfigReply>>, ResourceNotFound, PreconditionFailed>> RollBackAsync(
         Command<RollbackRequest> command,
         Preconditions conditions,
         ConfigurationRecipe configuration,
@@ -155,14 +150,14 @@ internal static class ConfigEndpoints
         ) switch
         {
             RollBackResult.Done(var state) => TypedResults.Ok(state.ToReply()).WithETag(state.Tag),
-            RollBackResult.NotFound => new ConfigNotFound(command.Name, version),
-            _ => new ConfigChanged(command.Name),
+            RollBackResult.NotFound => NotFound(command.Name, version),
+            _ => new PreconditionFailed("key", command.Name),
         };
     }
 
     /// <summary>Delete a configuration key</summary>
     /// <remarks>Deletes the key and its history. Send `If-Match` to delete the key only if it has not changed.</remarks>
-    private static async Task<Results<NoContent, ConfigNotFound, ConfigChanged>> RemoveAsync(
+    private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
@@ -171,8 +166,8 @@ internal static class ConfigEndpoints
         await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
-            RemoveResult.NotFound => new ConfigNotFound(path.Name, version: null),
-            _ => new ConfigChanged(path.Name),
+            RemoveResult.NotFound => NotFound(path.Name, version: null),
+            _ => new PreconditionFailed("key", path.Name),
         };
 
     /// <summary>List or watch configuration keys</summary>
@@ -214,6 +209,9 @@ internal static class ConfigEndpoints
         ConfigurationRecipe configuration = context.RequestServices.GetRequiredService<ConfigurationRecipe>();
         Subscription<ConfigEvent> events = await call.GetArgument<PageQuery>(0)
             .FollowAsync((prefix, mayRead) => configuration.ListenAsync(prefix, mayRead, last.Value, context.RequestAborted));
-        return events.ToStream();
+        return EventStream.Of(events, ConfigTranslation.ToSent);
     }
+
+    private static ResourceNotFound NotFound(string key, long? version) =>
+        new(version is null ? $"The key '{key}' does not exist." : $"Version {version} of the key '{key}' does not exist.");
 }

@@ -1,6 +1,5 @@
 using System.Reflection;
-using LockService.Api.Access;
-using LockService.Api.Problems;
+using LockService.Api.Leases;
 using LockService.Api.Requests;
 using LockService.Contracts.Preview.Configuration;
 using LockService.Contracts.Validation;
@@ -23,7 +22,8 @@ internal readonly record struct ConfigQuery(long? Version, TimeSpan Wait) : IEnd
             QueryNumbers.Read(context, VersionParameter, 1, long.MaxValue, errors),
             QueryNumbers.ReadWait(context, errors)
         );
-        return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(query);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
@@ -52,7 +52,8 @@ internal readonly record struct CommentInQuery(string? Text) : IEndpointParamete
         var errors = new RequestErrors();
         string? text = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
         errors.Validate(Parameter, text, s_format);
-        return errors.None ? new(new CommentInQuery(text)) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(new CommentInQuery(text));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
@@ -66,27 +67,10 @@ internal readonly record struct ValuesInQuery(bool AreWanted) : IEndpointParamet
 {
     private const string Parameter = "values";
 
-    public static ValueTask<ValuesInQuery> BindAsync(HttpContext context)
-    {
-        var errors = new RequestErrors();
-        string? text = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
-        if (text is not (null or "true" or "false"))
-        {
-            errors.Add(Parameter, "must be true or false.");
-        }
-
-        return errors.None ? new(new ValuesInQuery(text == "true")) : throw new ProblemException(new InvalidRequest(errors));
-    }
+    public static ValueTask<ValuesInQuery> BindAsync(HttpContext context) => new(new ValuesInQuery(QueryFlags.Read(context, Parameter)));
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
-        builder.Metadata.Add(
-            new ParameterMetadata(
-                ParameterLocation.Query,
-                Parameter,
-                "Whether to include the values.",
-                new() { Type = JsonSchemaType.Boolean, Default = false }
-            )
-        );
+        builder.Metadata.Add(QueryFlags.Describe(Parameter, "Whether to include the values."));
 }
 
 /// <summary>The lease to bind a key to.</summary>
@@ -101,15 +85,7 @@ internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParamet
         string? leaseId = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
         if (leaseId is not null)
         {
-            errors.Validate(Parameter, leaseId, StringFormats.LeaseId);
-            if (!errors.None)
-            {
-                throw new ProblemException(new InvalidRequest(errors));
-            }
-
-            var resources = new RequestedResources { Leases = { new NamedLease(Parameter, leaseId) } };
-            AccessCheck.Require(context, resources);
-            IdMixUps.Reject(context, resources.Leases);
+            LeaseIdInPath.Check(context, Parameter, leaseId, errors);
         }
 
         return new(new LeaseInQuery(leaseId));

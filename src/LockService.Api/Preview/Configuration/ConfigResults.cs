@@ -1,5 +1,4 @@
 using System.Reflection;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Preview.Configuration.Storage;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -46,22 +45,3 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
         builder.Metadata.Add(new HeaderMetadata(VersionHeader, "The version number, starting at 1 when the key is created."));
     }
 }
-
-/// <summary>404: the key or the requested version does not exist.</summary>
-internal sealed class ConfigNotFound(string key, long? version)
-    : ProblemResult(
-        ProblemKind.NotFound,
-        version is null ? $"The key '{key}' does not exist." : $"Version {version} of the key '{key}' does not exist."
-    ),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
-}
-
-/// <summary>412: the key does not meet the If-Match or If-None-Match condition.</summary>
-internal sealed class ConfigChanged(string key)
-    : ProblemResult(
-        ProblemKind.PreconditionFailed,
-        $"The key '{key}' does not meet the If-Match or If-None-Match condition. It was not changed."
-    );

@@ -8,7 +8,6 @@ using LockService.Contracts;
 using LockService.Contracts.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store;
-using LockService.Store.Feeds;
 using LockService.Store.Requests;
 
 namespace LockService.Api.Preview.Configuration;
@@ -104,23 +103,13 @@ internal static class ConfigTranslation
         );
     }
 
-    internal static EventStream ToStream(this Subscription<ConfigEvent> events) =>
-        new(events, async (most, cancellationToken) => [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]);
-
-    private static SentEvent ToSent(ConfigEvent change) =>
-        new(
-            change.Type.ToString().ToLowerInvariant(),
-            change.Id,
-            change.Type switch
-            {
-                ConfigEventType.Resync => JsonSerializer.SerializeToUtf8Bytes(
-                    new ConfigListReply([.. change.All!.Select(ToItem)], Next: null),
-                    ContractJson.Of<ConfigListReply>()
-                ),
-                ConfigEventType.Set => JsonSerializer.SerializeToUtf8Bytes(ToItem(change.State!), ContractJson.Of<ConfigItem>()),
-                _ => JsonSerializer.SerializeToUtf8Bytes(new ConfigRemovedReply(change.Key), ContractJson.Of<ConfigRemovedReply>()),
-            }
-        );
+    internal static SentEvent ToSent(ConfigEvent change) =>
+        change.Type switch
+        {
+            ConfigEventType.Resync => SentEvent.Of("resync", change.Id, new ConfigListReply([.. change.All!.Select(ToItem)], Next: null)),
+            ConfigEventType.Set => SentEvent.Of("set", change.Id, ToItem(change.State!)),
+            _ => SentEvent.Of("removed", change.Id, new ConfigRemovedReply(change.Key)),
+        };
 
     /// <summary>The item's serialized size, including the comma that follows it.</summary>
     private static int LengthOf(ConfigItem item) => JsonSerializer.SerializeToUtf8Bytes(item, ContractJson.Of<ConfigItem>()).Length + 1;

@@ -35,19 +35,14 @@ internal static class GroupEndpoints
             .WithProblem<NameTakenException>(ProblemKind.NameTaken)
             .TakingIdempotencyKeys();
         groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
-        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
+        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").RenewingOrEndingLeases();
         groups
             .MapPost("/{name}/assignment", AssignAsync)
             .WithName("getAssignment")
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys();
-        groups
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("removeMember")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        groups.MapDelete("/{name}", RemoveAsync).WithName("removeMember").TakingIdempotencyKeys().TakingReasons();
         groups.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getGroup").AllowStaleReads().WithWaiting();
         groups.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listGroups").AllowStaleReads();
         groups.MapGet("/{name}/events", ListenAsync).WithName("listenToGroup").WithProblems(ProblemKind.TooManyWaiters);
@@ -91,7 +86,7 @@ internal static class GroupEndpoints
     )
     {
         RenewMemberRequest body = command.Body;
-        TimeSpan? ttl = body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(body.TtlMs);
         ReadOnlyMemory<byte>? data = body.Data.IsMissing || body.Data.IsNull ? default(ReadOnlyMemory<byte>?) : body.Data.Utf8;
         return OkOrLeaseLost(await groups.RenewAsync(command.Name, body.LeaseId, ttl, data, command.Key, cancellationToken));
     }
@@ -105,13 +100,15 @@ internal static class GroupEndpoints
     /// <remarks>
     /// Revokes a member's lease and reassigns its partitions. The member gets `lease-lost` on its next request, and can join again.
     /// </remarks>
-    private static async Task<Results<NoContent, NoSuchMember>> RemoveAsync(
+    private static async Task<Results<NoContent, ResourceNotFound>> RemoveAsync(
         NameInPath path,
         MemberInQuery member,
         KeyInHeader key,
         GroupRecipe groups
     ) =>
-        await groups.RemoveAsync(path.Name, member.Name, key.Request) ? TypedResults.NoContent() : new NoSuchMember(path.Name, member.Name);
+        await groups.RemoveAsync(path.Name, member.Name, key.Request)
+            ? TypedResults.NoContent()
+            : new ResourceNotFound($"The group '{path.Name}' has no member '{member.Name}'.");
 
     /// <summary>Get a member's partition assignment</summary>
     /// <remarks>
@@ -183,7 +180,7 @@ internal static class GroupEndpoints
     )
     {
         Subscription<GroupEvent> events = await groups.ListenAsync(path.Name, last.Value, cancellationToken);
-        return events.ToStream();
+        return EventStream.Of(events, GroupTranslation.ToSent);
     }
 
     private static Results<Ok<MemberLeaseReply>, LeaseLost> OkOrLeaseLost(MemberLease? lease) =>

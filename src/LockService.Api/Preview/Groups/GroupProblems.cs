@@ -44,12 +44,3 @@ internal sealed class TooFewMembers(GroupState group, int wanted)
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(GroupProblems.TooFewMembers));
 }
-
-/// <summary>404: the group has no member of that name.</summary>
-internal sealed class NoSuchMember(string group, string member)
-    : ProblemResult(ProblemKind.NotFound, $"The group '{group}' has no member '{member}'."),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
-}

@@ -1,6 +1,5 @@
 using System.Reflection;
 using LockService.Api.Limits;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Preview.Groups;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -21,7 +20,8 @@ internal readonly record struct GroupQuery(GroupCondition Condition) : IEndpoint
             QueryNumbers.Read(context, AfterParameter, 0, long.MaxValue, errors),
             QueryNumbers.ReadWait(context, errors)
         );
-        return errors.None ? new(new GroupQuery(condition)) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(new GroupQuery(condition));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

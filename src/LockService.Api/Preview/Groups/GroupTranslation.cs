@@ -1,10 +1,8 @@
-using System.Text.Json;
 using LockService.Api.Http;
 using LockService.Api.Responses;
 using LockService.Contracts;
 using LockService.Contracts.Preview.Groups;
 using LockService.Recipes.Preview.Groups;
-using LockService.Store.Feeds;
 using LockService.Store.Requests;
 
 namespace LockService.Api.Preview.Groups;
@@ -65,22 +63,14 @@ internal static class GroupTranslation
             ]
         );
 
-    internal static EventStream ToStream(this Subscription<GroupEvent> events) =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
-        );
-
     private static AssignedPartition[] ToReply(IReadOnlyList<OwnedPartition> holds) =>
         [.. holds.Select(owned => new AssignedPartition(owned.Partition, owned.FencingToken))];
 
-    private static SentEvent ToSent(GroupEvent change)
+    internal static SentEvent ToSent(GroupEvent change)
     {
-        byte[] data = change.State is { } state
-            ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<GroupReply>())
-            : JsonSerializer.SerializeToUtf8Bytes(
-                new GroupEventReply(change.Name, change.Member!, new JsonText(change.Data), change.Weight),
-                ContractJson.Of<GroupEventReply>()
-            );
-        return new SentEvent(change.Type.ToString().ToLowerInvariant(), change.Id, data);
+        string type = change.Type.ToString().ToLowerInvariant();
+        return change.State is { } state
+            ? SentEvent.Of(type, change.Id, state.ToReply())
+            : SentEvent.Of(type, change.Id, new GroupEventReply(change.Name, change.Member!, new JsonText(change.Data), change.Weight));
     }
 }

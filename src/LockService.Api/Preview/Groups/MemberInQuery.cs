@@ -1,5 +1,4 @@
 using System.Reflection;
-using LockService.Api.Problems;
 using LockService.Api.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
@@ -23,7 +22,8 @@ internal readonly record struct MemberInQuery(string Name) : IEndpointParameterM
         }
 
         errors.Validate(Parameter, name, StringFormats.Name);
-        return errors.None ? new(new MemberInQuery(name!)) : throw new ProblemException(new InvalidRequest(errors));
+        errors.ThrowIfAny();
+        return new(new MemberInQuery(name!));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>

@@ -41,13 +41,9 @@ internal static class OnceEndpoints
             .WithCommandProblems()
             .TakingIdempotencyKeys()
             .ServingHolders();
-        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").WithCommandProblems().IgnoringIdempotencyKeys().ServingHolders();
-        once.MapPost("/{name}/release", ReleaseAsync)
-            .WithName("releaseOnce")
-            .WithCommandProblems()
-            .IgnoringIdempotencyKeys()
-            .ServingHolders();
-        once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
+        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").RenewingOrEndingLeases();
+        once.MapPost("/{name}/release", ReleaseAsync).WithName("releaseOnce").RenewingOrEndingLeases();
+        once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").TakingIdempotencyKeys();
     }
 
     /// <summary>Get a value, or a lease to compute it</summary>
@@ -112,7 +108,7 @@ internal static class OnceEndpoints
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
         LeaseGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
@@ -136,13 +132,7 @@ internal static class OnceEndpoints
         CancellationToken cancellationToken
     )
     {
-        var options = new ForceReleaseOptions
-        {
-            Caller = CallerAddress.NameOf(context),
-            Reason = reason.Reason,
-            Key = key.Request,
-        };
-        await once.RemoveAsync(path.Name, options, cancellationToken);
+        await once.RemoveAsync(path.Name, reason.ToOptions(context, key), cancellationToken);
         return TypedResults.NoContent();
     }
 

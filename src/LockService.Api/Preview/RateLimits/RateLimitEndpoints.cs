@@ -33,12 +33,7 @@ internal static class RateLimitEndpoints
         limits.MapPost("/{name}/give-back", GiveBackAsync).WithName("giveBackRateLimit").WithCommandProblems().TakingIdempotencyKeys();
         limits.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getRateLimit").AllowStaleReads();
         limits.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listRateLimits").AllowStaleReads();
-        limits
-            .MapDelete("/{name}", RemoveAsync)
-            .WithName("resetRateLimit")
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+        limits.MapDelete("/{name}", RemoveAsync).WithName("resetRateLimit").TakingIdempotencyKeys().TakingReasons();
     }
 
     /// <summary>Take tokens from a rate limit</summary>
@@ -81,14 +76,17 @@ internal static class RateLimitEndpoints
     /// Returns the limit's state under the parameters of the last successful take. The read is linearizable. An idle limit is eventually
     /// deleted and then returns 404.
     /// </remarks>
-    private static async Task<Results<Ok<RateLimitReply>, RateLimitNotFound>> GetAsync(
+    private static async Task<Results<Ok<RateLimitReply>, ResourceNotFound>> GetAsync(
         NameInPath path,
         RateLimitRecipe rateLimits,
         CancellationToken cancellationToken
     ) =>
         await rateLimits.GetAsync(path.Name, cancellationToken) is { } limit
             ? TypedResults.Ok(limit.ToReply())
-            : new RateLimitNotFound(path.Name);
+            : new ResourceNotFound(
+                $"The rate limit '{path.Name}' does not exist. A rate limit exists only from its first use until all of its tokens "
+                    + "are available again."
+            );
 
     /// <summary>List rate limits</summary>
     /// <remarks>

@@ -37,16 +37,3 @@ internal sealed class RateLimited : ProblemResult, IEndpointMetadataProvider
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(s_kind));
 }
-
-/// <summary>404: the rate limit has no stored state.</summary>
-internal sealed class RateLimitNotFound(string name)
-    : ProblemResult(
-        ProblemKind.NotFound,
-        $"The rate limit '{name}' does not exist. A rate limit exists only from its first use until all of its tokens "
-            + "are available again."
-    ),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
-}

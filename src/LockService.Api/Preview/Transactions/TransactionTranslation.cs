@@ -43,13 +43,13 @@ internal static class TransactionTranslation
                     Min = increment.Min,
                     Max = increment.Max,
                     Initial = increment.Initial,
-                    Ttl = CounterTranslation.ToTtl(increment.TtlMs),
+                    Ttl = Durations.FromMilliseconds(increment.TtlMs),
                 }
             ),
             { SetCounter: { } set } => new TransactionOperation.SetCounter(
                 set.Counter,
                 set.Value!.Value,
-                CounterTranslation.ToTtl(set.TtlMs)
+                Durations.FromMilliseconds(set.TtlMs)
             ),
             { Enqueue: { } enqueue } => new TransactionOperation.Enqueue(enqueue.Queue, enqueue.ToRequest().ToRecipe(traceparent)),
             { Ack: { } ack } => new TransactionOperation.Ack(ack.Queue, [.. ack.LeaseIds.Distinct(StringComparer.Ordinal)]),
