@@ -78,22 +78,17 @@ public sealed class Coordination : IAsyncDisposable
     /// <summary>This instance's id: random, unique among instances, new with every start.</summary>
     public string InstanceId => _lifetime.Id;
 
-    /// <summary>Leased locks.</summary>
     internal LockRecipe Locks => Get<LockRecipe>();
 
     /// <summary>Batch operations on leases of any kind.</summary>
     internal ManyLeases Leases => Get<ManyLeases>();
 
-    /// <summary>Elections.</summary>
     internal ElectionRecipe Elections => Get<ElectionRecipe>();
 
-    /// <summary>Semaphores and pools.</summary>
     internal SemaphoreRecipe Semaphores => Get<SemaphoreRecipe>();
 
-    /// <summary>Counters.</summary>
     internal CounterRecipe Counters => Get<CounterRecipe>();
 
-    /// <summary>Queues.</summary>
     internal QueueRecipe Queues => Get<QueueRecipe>();
 
     /// <summary>

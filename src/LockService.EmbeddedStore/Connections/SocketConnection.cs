@@ -48,7 +48,6 @@ internal sealed class SocketConnection : ClientConnection
         _end.Token.Register(socket.Dispose);
     }
 
-    /// <summary>Starts the receiving and sending threads.</summary>
     internal void Start()
     {
         new Thread(Receive) { IsBackground = true, Name = "embedded-store-receive" }.Start();

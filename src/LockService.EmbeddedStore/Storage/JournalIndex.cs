@@ -62,7 +62,6 @@ internal sealed class JournalIndex
         }
     }
 
-    /// <summary>Whether the key is one of <see cref="Keys"/>.</summary>
     internal bool Contains(long key) => _locations.ContainsKey(key);
 
     /// <summary>Whether the latest record of one of the <see cref="Keys"/> is a deletion.</summary>

@@ -19,7 +19,6 @@ internal sealed record Contender(string Name, LockMode Mode, int Sequence)
     private const string KazooSharedTag = "__rlock__";
     private const int SequenceLength = 10;
 
-    /// <summary>The length of <see cref="Id"/>.</summary>
     private const int IdLength = 40;
 
     /// <summary>

@@ -190,7 +190,6 @@ internal sealed class AtomicWrite(string resource, string? account)
             _ => false,
         };
 
-    /// <summary>Adds an operation.</summary>
     internal AtomicWrite Add(WriteOperation operation)
     {
         _operations.Add(operation);

@@ -240,7 +240,6 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     /// <summary>The parent znode of all documents of this kind.</summary>
     internal string Path => reader.PathOf(kind);
 
-    /// <summary>The path of a document's znode.</summary>
     internal string PathOf(string name) => reader.PathOf(kind, name);
 
     /// <summary>Creates the participant through which a <see cref="TransactionRunner"/> reads and changes a document.</summary>

@@ -30,7 +30,6 @@ internal sealed class DocumentReader(
     /// <summary>The parent znode of all documents of a kind.</summary>
     internal string PathOf<T, TOutcome>(DocumentKind<T, TOutcome> kind) => $"{options.Root}/{kind.Name}";
 
-    /// <summary>The path of a document's znode.</summary>
     internal string PathOf<T, TOutcome>(DocumentKind<T, TOutcome> kind, string name) => $"{PathOf(kind)}/{ResourceName.ToNode(name)}";
 
     /// <summary>Creates the kind's directory if it is missing. Safe to retry.</summary>

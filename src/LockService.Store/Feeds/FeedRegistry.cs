@@ -221,7 +221,6 @@ internal sealed class FeedRegistry<TEvent>(
 
         internal Feed<TEvent> Feed => feed;
 
-        /// <summary>Whether the instance is draining.</summary>
         internal bool IsDraining => feeds.IsDraining;
 
         /// <summary>

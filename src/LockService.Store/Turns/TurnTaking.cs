@@ -59,7 +59,6 @@ internal sealed class TurnTaking : IAsyncDisposable
     /// <summary>Starts a series of attempts at one write to the given resources. Dispose of the result after the last attempt.</summary>
     internal Turn Begin(params string[] resources) => new(this, resources, _clock);
 
-    /// <summary>Adds notices to a write.</summary>
     internal void AddNotices(AtomicWrite write, IEnumerable<TurnNotice> notices)
     {
         foreach (TurnNotice notice in notices)

@@ -46,7 +46,6 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     internal static string GroupOf(string groupId) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(groupId)))[..GroupLength];
 
-    /// <summary>Returns a random value for <see cref="Nonce"/>.</summary>
     internal static uint NewNonce() =>
         uint.Parse(RandomSource.Hex(NonceLength), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 

@@ -28,7 +28,6 @@ internal sealed class QueueMetrics
         );
     }
 
-    /// <summary>Counts enqueued messages.</summary>
     internal void Enqueued(int messages) => Interlocked.Add(ref _events[(int)MessageEvent.Enqueued], messages);
 
     /// <summary>Counts a transition to a state; null for a deletion.</summary>
