@@ -16,13 +16,9 @@ internal sealed class TlsMaterial : IDisposable
     {
         try
         {
-            Authorities =
-                options.AuthorityFile is { } file ? ReadAll(file)
-                : options.CertificateAuthorities is { } given ? [.. given]
-                : null;
+            Authorities = options.AuthorityFile is { } file ? ReadAll(file) : null;
             if (options.ClientCertificateFile is not { } certificates)
             {
-                Own = options.ClientCertificate;
                 return;
             }
 

@@ -6,6 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using LockService.ZooKeeper;
 
 namespace LockService.Testing;
 
@@ -18,6 +19,7 @@ public sealed class CertificateAuthority : IDisposable
     private readonly DateTimeOffset _now = TimeProvider.System.GetUtcNow();
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _own;
+    private readonly Lazy<DirectoryInfo> _files = new(() => Directory.CreateTempSubdirectory("lockservice-authority-"));
 
     /// <summary>Creates a CA with a new key.</summary>
     /// <param name="above">The parent CA that signs this one, or null for a self-signed root.</param>
@@ -79,6 +81,24 @@ public sealed class CertificateAuthority : IDisposable
         return trust;
     }
 
+    /// <summary>Returns settings for a ZooKeeper client that trusts only this CA. Their files exist until this CA is disposed.</summary>
+    /// <param name="client">The common name of a client certificate to issue, or null for none.</param>
+    public TlsOptions NewTlsOptions(string? client = null)
+    {
+        string prefix = Path.Combine(_files.Value.FullName, $"{Guid.NewGuid():N}");
+        var tls = new TlsOptions { AuthorityFile = $"{prefix}-authority.pem" };
+        File.WriteAllText(tls.AuthorityFile, Certificate.ExportCertificatePem());
+        if (client is null)
+        {
+            return tls;
+        }
+
+        tls = tls with { ClientCertificateFile = $"{prefix}.pem", ClientKeyFile = $"{prefix}.key" };
+        using X509Certificate2 certificate = IssueClient(client);
+        WritePem(certificate, tls.ClientCertificateFile, tls.ClientKeyFile);
+        return tls;
+    }
+
     /// <summary>Connects to a TLS server and returns the thumbprint of the certificate that it presents.</summary>
     /// <exception cref="AuthenticationException">The certificate does not chain to this CA.</exception>
     public async Task<string> FindShownAsync(Uri server)
@@ -108,6 +128,10 @@ public sealed class CertificateAuthority : IDisposable
         _own.Dispose();
         Certificate.Dispose();
         _key.Dispose();
+        if (_files.IsValueCreated && Directory.Exists(_files.Value.FullName))
+        {
+            _files.Value.Delete(recursive: true);
+        }
     }
 
     /// <summary>Attaches a private key in a form that TLS can use. Windows rejects a key that exists only in this process's memory.</summary>

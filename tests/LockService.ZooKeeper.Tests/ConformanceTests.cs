@@ -215,7 +215,7 @@ public sealed class EnsembleTlsConformanceTests : ConformanceTests, IDisposable
             root,
             PatientOptions.For(string.Join(',', _fronts.Select(front => $"localhost:{front.Port}"))) with
             {
-                Tls = new TlsOptions { CertificateAuthorities = [_authority.Certificate] },
+                Tls = _authority.NewTlsOptions(),
             }
         );
 }

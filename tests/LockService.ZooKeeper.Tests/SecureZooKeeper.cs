@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using LockService.Testing;
 using Xunit;
 
@@ -22,14 +21,12 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
 
     public ZooKeeperServer Server { get; private set; } = null!;
 
-    public X509Certificate2 Client { get; private set; } = null!;
-
     /// <summary>Client settings for the server's TLS port.</summary>
-    public TlsOptions Tls => new() { CertificateAuthorities = [Authority.Certificate], ClientCertificate = Client };
+    public TlsOptions Tls { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
-        Client = Authority.IssueClient("tester");
+        Tls = Authority.NewTlsOptions("tester");
         // Backslashes must be escaped in the JAAS configuration file.
         var users = new Dictionary<string, string> { [Alice.User] = "wonder\\\\land" };
         Server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { Authority = Authority, SaslUsers = users });
@@ -38,7 +35,6 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
-        Client.Dispose();
         Authority.Dispose();
     }
 

@@ -26,7 +26,7 @@ internal static class TlsChannel
             using var material = new TlsMaterial(options);
             SslClientAuthenticationOptions handshake = CertificateTrust.CreateClientOptions(material.Authorities);
             handshake.TargetHost = name;
-            handshake.EnabledSslProtocols = options.Protocols;
+            handshake.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
             if (material.Own is { } own)
             {
                 handshake.ClientCertificateContext = SslStreamCertificateContext.Create(own, material.Intermediates, offline: true);
@@ -45,8 +45,8 @@ internal static class TlsChannel
                 throw;
             }
 
-            // Wrap every other error, including local ones such as a disposed certificate or a missing file. SessionLoop treats a
-            // TlsRefusedException as a failed attempt and retries, whereas an unexpected exception type would crash its thread.
+            // Wrap every other error, including local ones such as a missing file. SessionLoop treats a TlsRefusedException as a
+            // failed attempt and retries, whereas an unexpected exception type would crash its thread.
             throw new TlsRefusedException(name, e);
         }
     }

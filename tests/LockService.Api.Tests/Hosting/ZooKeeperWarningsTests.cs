@@ -54,7 +54,7 @@ public sealed class ZooKeeperWarningsTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
         var log = new FakeLogger<ZooKeeperWarnings>();
-        var tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ServerName = "localhost" };
+        TlsOptions tls = authority.NewTlsOptions() with { ServerName = "localhost" };
         using var warning = new ZooKeeperWarnings(
             ConnectString.Parse($"{server.LocalEndpoint}").Servers,
             tls,

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Testing;
@@ -21,7 +20,6 @@ public sealed class HardenedEnsembleTests
     public async Task Instance_leaves_a_frozen_server_and_serves_on_a_new_session()
     {
         using var authority = new CertificateAuthority();
-        using X509Certificate2 certificate = authority.IssueClient("service");
         await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(
             new ZooKeeperServerOptions
             {
@@ -48,7 +46,7 @@ public sealed class HardenedEnsembleTests
             ZooKeeper = ConnectString.Parse(
                 $"localhost:{toLeader.Port},localhost:{toFollower.Port},localhost:{followers[1].SecurePort}/team"
             ),
-            Tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ClientCertificate = certificate },
+            Tls = authority.NewTlsOptions("service"),
             Credentials = new CredentialOptions { Sasl = new UserPassword("service", "secret") },
             FollowsReconfiguration = false,
             SessionTimeout = TimeSpan.FromSeconds(60),

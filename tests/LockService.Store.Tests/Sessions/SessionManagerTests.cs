@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -40,7 +39,6 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Servers_from_the_configuration_get_the_port_of_the_connect_string_with_TLS()
     {
         using var authority = new CertificateAuthority();
-        using X509Certificate2 certificate = authority.IssueClient("service");
         await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(
             new ZooKeeperServerOptions { Authority = authority }
         );
@@ -48,7 +46,7 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
         var options = new CoordinationOptions
         {
             ZooKeeper = ConnectString.Parse($"localhost:{port}"),
-            Tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ClientCertificate = certificate },
+            Tls = authority.NewTlsOptions("service"),
         };
 
         await using var sessions = SessionManager.Connect(options, TimeProvider.System, NullLoggerFactory.Instance);

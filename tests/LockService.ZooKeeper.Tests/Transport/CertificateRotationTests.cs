@@ -170,13 +170,8 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     }
 
     [Fact]
-    public void Conflicting_TLS_options_are_rejected()
-    {
-        IsRefused(new TlsOptions { AuthorityFile = AuthorityFile, CertificateAuthorities = [_old.Certificate] });
-        IsRefused(new TlsOptions { ClientCertificateFile = CertificateFile, ClientCertificate = zookeeper.Client });
-        IsRefused(new TlsOptions { ClientKeyFile = KeyFile });
-
-        static void IsRefused(TlsOptions tls) =>
-            Assert.Throws<ArgumentException>(() => new ZooKeeperClient(SecureZooKeeperFixture.OptionsFor(1, tls)));
-    }
+    public void Key_file_without_a_certificate_file_is_rejected() =>
+        Assert.Throws<ArgumentException>(() =>
+            new ZooKeeperClient(SecureZooKeeperFixture.OptionsFor(1, new TlsOptions { ClientKeyFile = KeyFile }))
+        );
 }

@@ -123,7 +123,7 @@ public sealed class TlsChannelTests(SecureZooKeeperFixture zookeeper)
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
         using var front = new TlsFront(zookeeper.Server.Port, certificate, protocols, clientsFrom: zookeeper.Authority);
 
-        string failure = await FailureAsync(SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Tls with { ClientCertificate = null }));
+        string failure = await FailureAsync(SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Authority.NewTlsOptions()));
 
         Assert.Contains("client certificate", failure, StringComparison.Ordinal);
         Assert.Equal(0, front.Established);
@@ -132,29 +132,9 @@ public sealed class TlsChannelTests(SecureZooKeeperFixture zookeeper)
     [Fact]
     public async Task ZooKeeper_rejects_a_client_without_a_certificate()
     {
-        string failure = await FailureAsync(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { ClientCertificate = null } });
+        string failure = await FailureAsync(zookeeper.SecureOptions() with { Tls = zookeeper.Authority.NewTlsOptions() });
 
         Assert.Contains("TLS with 'localhost' failed", failure, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Disposed_client_certificate_fails_the_attempt_but_not_the_session()
-    {
-        using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
-        using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
-        using var front = new TlsFront(PortOf(proxy), certificate, SslProtocols.Tls13);
-        using X509Certificate2 gone = zookeeper.Authority.IssueClient("gone");
-        TlsOptions tls = zookeeper.Tls with { ClientCertificate = gone };
-        await using var client = new ZooKeeperClient(SecureZooKeeperFixture.OptionsFor(front.Port, tls));
-        await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
-
-        gone.Dispose();
-        await proxy.CutAsync(client);
-
-        await Eventually.TrueAsync("the failure is reported", () =>
-            client.Status.Failure?.StartsWith("TLS with 'localhost' failed", StringComparison.Ordinal) ?? false
-        );
-        Assert.Equal(SessionState.Connecting, client.Status.State);
     }
 
     [Fact]
@@ -255,12 +235,6 @@ public sealed class TlsChannelTests(SecureZooKeeperFixture zookeeper)
         // The ping is due 6 s before the client gives up, but a stall may delay it.
         Assert.True(TimeProvider.System.GetElapsedTime(lost.Since) > TimeSpan.FromMilliseconds(500), "the unanswered ping counts");
     }
-
-    [Fact]
-    public void SslProtocols_None_is_rejected() =>
-        Assert.Throws<ArgumentOutOfRangeException>(() =>
-            new ZooKeeperClient(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { Protocols = SslProtocols.None } })
-        );
 
     private static int PortOf(ZooKeeperProxy proxy) => ConnectString.Parse(proxy.ConnectString).Servers[0].Port;
 
