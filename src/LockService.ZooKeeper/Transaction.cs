@@ -11,9 +11,6 @@ public sealed class Transaction
     /// <summary>The total size of the znode data in all operations, in bytes.</summary>
     internal long DataLength { get; private set; }
 
-    /// <summary>Number of operations added so far.</summary>
-    public int Count => Parts.Count;
-
     /// <summary>
     /// Returns the operations, with <paramref name="newNodeAcl"/> substituted in every create that specified no ACL. Such creates are
     /// recognized by reference equality with <see cref="Acl.Open"/>; an explicit ACL is always a copy.

@@ -41,8 +41,8 @@ public sealed class RequestRejectedException : ZooKeeperException
 /// <summary>The request was not sent, because the client's queue is full. Nothing was changed.</summary>
 public sealed class RequestNotSentException : ZooKeeperException
 {
-    internal RequestNotSentException(string reason, Exception? inner = null)
-        : base(RequestOutcome.NotSent, $"The request was not sent: {reason}", inner) { }
+    internal RequestNotSentException(string reason)
+        : base(RequestOutcome.NotSent, $"The request was not sent: {reason}", null) { }
 }
 
 /// <summary>

@@ -1,4 +1,3 @@
-using LockService.Recipes.Counters;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store;
 using LockService.Store.Documents;
@@ -38,7 +37,7 @@ internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies 
     /// <summary>Lists a consistent snapshot of keys, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
     /// <param name="withBodies">Whether to include the bodies. The page then ends early at 4 MiB.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>

@@ -121,7 +121,7 @@ internal sealed class RateLimitRecipe
     /// <summary>Lists the limits from which tokens were taken recently, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<RateLimitState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)

@@ -29,9 +29,6 @@ namespace LockService.Recipes.Counters;
 /// </remarks>
 internal sealed class CounterRecipe
 {
-    /// <summary>The maximum page size of a list.</summary>
-    public const int MaxPage = ListPage.MaxLimit;
-
     private static readonly TimeSpan s_maxTtl = TimeSpan.FromDays(400);
 
     private readonly DocumentDirectory<StoredCounter?, CounterOutcome> _documents;
@@ -205,7 +202,7 @@ internal sealed class CounterRecipe
     /// <summary>Lists counters sorted by name. The page reflects every change that was acknowledged before the call.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<CounterState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)

@@ -50,9 +50,6 @@ internal sealed class LockRecipe(
     CoordinationOptions settings
 )
 {
-    /// <summary>The maximum page size of a list.</summary>
-    public const int MaxPage = ListPage.MaxLimit;
-
     /// <summary>Acquires the lock, waiting for at most <see cref="AcquireOptions.Wait"/>.</summary>
     /// <param name="name">See <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
@@ -121,7 +118,7 @@ internal sealed class LockRecipe(
     /// </summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<LeaseResourceState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>

@@ -64,9 +64,6 @@ internal sealed class QueueRecipe(
     SharedClock sharedClock
 )
 {
-    /// <summary>The maximum page size of a list.</summary>
-    public const int MaxPage = ListPage.MaxLimit;
-
     private const int MaxMessages = 100;
 
     /// <summary>An operator's access to individual messages.</summary>
@@ -235,7 +232,7 @@ internal sealed class QueueRecipe(
     /// <summary>Lists queues sorted by name. Queues that are created or deleted during the call may be missing.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<QueueState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
