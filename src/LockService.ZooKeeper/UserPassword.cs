@@ -7,8 +7,6 @@ namespace LockService.ZooKeeper;
 /// <summary>A user name and password. <see cref="ToString"/> never includes the password.</summary>
 public sealed class UserPassword
 {
-    private readonly string _password;
-
     /// <summary>Validates and stores the credentials.</summary>
     /// <param name="user">Non-empty printable ASCII without a colon.</param>
     /// <param name="password">
@@ -30,7 +28,7 @@ public sealed class UserPassword
         }
 
         User = user;
-        _password = password;
+        Password = password;
     }
 
     /// <summary>The user name.</summary>
@@ -47,13 +45,13 @@ public sealed class UserPassword
     )]
     public string DigestId => $"{User}:{Convert.ToBase64String(SHA1.HashData(ToBytes()))}";
 
-    internal string Password => _password;
+    internal string Password { get; }
 
     /// <summary>Returns the user name without the password.</summary>
     public override string ToString() => User;
 
     /// <summary>Encodes the credentials as <c>user:password</c>, for a <c>digest</c> auth packet.</summary>
-    internal byte[] ToBytes() => Encoding.ASCII.GetBytes($"{User}:{_password}");
+    internal byte[] ToBytes() => Encoding.ASCII.GetBytes($"{User}:{Password}");
 
     private static bool IsPrintableAscii(string text) => text.All(c => c is >= ' ' and <= '~');
 }

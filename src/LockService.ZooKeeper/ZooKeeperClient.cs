@@ -32,9 +32,6 @@ namespace LockService.ZooKeeper;
 public sealed class ZooKeeperClient : IAsyncDisposable
 {
     private readonly ClientSession _session;
-    private readonly Chroot _chroot;
-    private readonly WatchRequests _watches;
-    private readonly IReadOnlyList<Acl> _newNodeAcl;
     private volatile IReadOnlyList<ServerName> _servers;
 
     /// <summary>Starts connecting in the background and returns immediately, whether or not a server is reachable.</summary>
@@ -51,10 +48,10 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         options.ThrowIfInvalid();
         Options = options;
         _servers = options.Servers.Servers;
-        _newNodeAcl = ReferenceEquals(options.NewNodeAcl, Acl.Open) ? Acl.Open : Acl.Copy(options.NewNodeAcl);
-        _chroot = new Chroot(options.Servers.Chroot);
+        NewNodeAcl = ReferenceEquals(options.NewNodeAcl, Acl.Open) ? Acl.Open : Acl.Copy(options.NewNodeAcl);
+        Chroot = new Chroot(options.Servers.Chroot);
         _session = open(options);
-        _watches = new WatchRequests(_session, _chroot);
+        Watches = new WatchRequests(_session, Chroot);
     }
 
     /// <summary>The session's current status. Follow <see cref="SessionStatus.Next"/> to observe changes.</summary>
@@ -81,15 +78,15 @@ public sealed class ZooKeeperClient : IAsyncDisposable
 
     internal ZooKeeperOptions Options { get; }
 
-    internal Chroot Chroot => _chroot;
+    internal Chroot Chroot { get; }
 
-    internal WatchRequests Watches => _watches;
+    internal WatchRequests Watches { get; }
 
     /// <summary>The ACL for znodes that are created without an explicit ACL.</summary>
-    internal IReadOnlyList<Acl> NewNodeAcl => _newNodeAcl;
+    internal IReadOnlyList<Acl> NewNodeAcl { get; }
 
     /// <summary>Prepends the chroot to a path.</summary>
-    internal string ServerPath(string path) => _chroot.Apply(path);
+    internal string ServerPath(string path) => Chroot.Apply(path);
 
     /// <summary>The session timeout negotiated with the server, or zero before the first connection.</summary>
     public TimeSpan SessionTimeout => _session.Identity.Timeout;
@@ -152,11 +149,11 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         NodePath.ThrowIfInvalid(path, NodePath.IsSequential(mode));
         var message = new CreateMessage(
-            _chroot,
+            Chroot,
             path,
             data,
             mode,
-            acl is null ? _newNodeAcl : Acl.Copy(acl),
+            acl is null ? NewNodeAcl : Acl.Copy(acl),
             NodePath.TtlMilliseconds(mode, ttl)
         );
         return Send<CreateMessage, CreatedNode>(message, path, cancellationToken, data.Length);
@@ -172,7 +169,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task DeleteAsync(string path, int version = -1, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<DeleteMessage, Nothing>(new DeleteMessage(_chroot.Apply(path), version), path, cancellationToken);
+        return Send<DeleteMessage, Nothing>(new DeleteMessage(Chroot.Apply(path), version), path, cancellationToken);
     }
 
     /// <summary>Checks whether a znode exists.</summary>
@@ -180,17 +177,17 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<Stat?> ExistsAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<ExistsMessage, Stat?>(new ExistsMessage(_chroot.Apply(path)), path, cancellationToken);
+        return Send<ExistsMessage, Stat?>(new ExistsMessage(Chroot.Apply(path)), path, cancellationToken);
     }
 
     /// <summary>Checks whether a znode exists, and sets a one-shot watch for its creation, deletion or data change.</summary>
     public Task<Watched<Stat?>> WatchExistsAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return _watches.ReadAsync<ExistsMessage, Stat?>(
+        return Watches.ReadAsync<ExistsMessage, Stat?>(
             static (node, asks) => new ExistsMessage(node, asks),
             WatchKind.Data,
-            _chroot.Apply(path),
+            Chroot.Apply(path),
             path,
             cancellationToken
         );
@@ -201,7 +198,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<NodeData?> GetDataAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<GetDataMessage, NodeData?>(new GetDataMessage(_chroot.Apply(path)), path, cancellationToken);
+        return Send<GetDataMessage, NodeData?>(new GetDataMessage(Chroot.Apply(path)), path, cancellationToken);
     }
 
     /// <summary>Reads a znode's data, and sets a one-shot watch for its deletion or data change.</summary>
@@ -209,7 +206,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<Watched<NodeData>?> WatchDataAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return _watches.ReadDataAsync(_chroot.Apply(path), path, cancellationToken);
+        return Watches.ReadDataAsync(Chroot.Apply(path), path, cancellationToken);
     }
 
     /// <summary>Sets a znode's data.</summary>
@@ -223,7 +220,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<Stat> SetDataAsync(string path, ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<SetDataMessage, Stat>(new SetDataMessage(_chroot.Apply(path), data, version), path, cancellationToken, data.Length);
+        return Send<SetDataMessage, Stat>(new SetDataMessage(Chroot.Apply(path), data, version), path, cancellationToken, data.Length);
     }
 
     /// <summary>Lists a znode's children, using the <c>getChildren2</c> operation.</summary>
@@ -231,7 +228,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<NodeChildren?> GetChildrenAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<GetChildrenMessage, NodeChildren?>(new GetChildrenMessage(_chroot.Apply(path)), path, cancellationToken);
+        return Send<GetChildrenMessage, NodeChildren?>(new GetChildrenMessage(Chroot.Apply(path)), path, cancellationToken);
     }
 
     /// <summary>Lists a znode's children, and sets a one-shot watch for a change to that list or the znode's deletion.</summary>
@@ -239,11 +236,11 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public async Task<Watched<NodeChildren>?> WatchChildrenAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        Watched<NodeChildren?> read = await _watches
+        Watched<NodeChildren?> read = await Watches
             .ReadAsync<GetChildrenMessage, NodeChildren?>(
                 static (node, asks) => new GetChildrenMessage(node, asks),
                 WatchKind.Child,
-                _chroot.Apply(path),
+                Chroot.Apply(path),
                 path,
                 cancellationToken
             )
@@ -266,7 +263,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         NodePath.ThrowIfInvalid(path);
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
-        return _watches.AddAsync(path, bufferSize, cancellationToken);
+        return Watches.AddAsync(path, bufferSize, cancellationToken);
     }
 
     /// <summary>
@@ -277,7 +274,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task SyncAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<SyncMessage, Nothing>(new SyncMessage(_chroot.Apply(path)), path, cancellationToken);
+        return Send<SyncMessage, Nothing>(new SyncMessage(Chroot.Apply(path)), path, cancellationToken);
     }
 
     /// <summary>Commits a transaction atomically.</summary>
@@ -288,7 +285,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return Send<MultiMessage, TransactionResult>(
-            new MultiMessage(_chroot, transaction.PartsWith(_newNodeAcl)),
+            new MultiMessage(Chroot, transaction.PartsWith(NewNodeAcl)),
             null,
             cancellationToken,
             transaction.DataLength
@@ -300,7 +297,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(transaction);
         using var writer = new JuteWriter();
-        new MultiMessage(_chroot, transaction.PartsWith(_newNodeAcl)).WriteTo(writer);
+        new MultiMessage(Chroot, transaction.PartsWith(NewNodeAcl)).WriteTo(writer);
 
         // The request starts with its xid and its operation code.
         return (2 * sizeof(int)) + writer.Length;
