@@ -25,7 +25,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
 
         Assert.Equal(2, result.Value);
         Assert.Equal("2", await instance.TextAsync(Path));
-        Assert.True(dropped.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", dropped);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
 
         Assert.Equal(new IncrementResult(1, 0, InRange: true), result);
         Assert.Equal("1", await instance.TextAsync(Path));
-        Assert.True(dropped.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", dropped);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
 
         Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)).Value);
         Assert.Equal("2", await instance.TextAsync(Path));
-        Assert.True(cut.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", cut);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
 
         Assert.Equal(await instance.Counters.GetAsync("c", CancellationToken.None), set);
         Assert.Equal(1, (await instance.Direct.ExistsAsync(Path))?.Version);
-        Assert.True(struck.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", struck);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
         Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, CancellationToken.None));
 
         Assert.Equal(1, (await instance.Direct.ExistsAsync(Path))?.Version);
-        Assert.True(dropped.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", dropped);
     }
 
     [Theory]

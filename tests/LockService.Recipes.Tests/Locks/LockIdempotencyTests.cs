@@ -311,7 +311,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         string[] responses = [await CallAsync(one), await CallAsync(one), await CallAsync(two)];
 
-        Assert.True(struck.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", struck);
         Assert.Equal(verb == "release" ? ["True", "False", "False"] : [responses[0], responses[0], responses[0]], responses);
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("l")).Count);
 

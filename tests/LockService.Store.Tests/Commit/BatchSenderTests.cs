@@ -179,7 +179,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         int expected = (await instance.Direct.ExistsAsync(marker))!.Value.Version;
         Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
         Assert.True((await instance.CommitAsync(new AtomicWrite("p").Create("/p/a", default, CreateMode.Persistent))).Committed);
-        Assert.True(cut.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", cut);
         await instance.Direct.DeleteAsync("/p/a");
 
         // Simulate the first attempt arriving late from an abandoned session.

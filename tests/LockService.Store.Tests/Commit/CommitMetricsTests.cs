@@ -69,6 +69,8 @@ public sealed class CommitMetricsTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await Task.WhenAll([first, .. others]);
         await instance.CommitAsync(Creation("/b"));
 
+        // A batch's duration is recorded after its writes have completed.
+        await Eventually.TrueAsync("the last batch is measured", () => durations.GetMeasurementSnapshot().Count >= 5);
         Assert.Equal(0, Observe("lockservice.commit.waiting"));
         Assert.Equal([1, 1, 1, 5, 1], writes.GetMeasurementSnapshot().Select(batch => batch.Value));
         Assert.Equal([1, 1, 1, 5, 1], operations.GetMeasurementSnapshot().Select(batch => batch.Value));

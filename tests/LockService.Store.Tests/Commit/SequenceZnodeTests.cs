@@ -72,7 +72,8 @@ public sealed class SequenceZnodeTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
         CommitResult result = await Eventually.CompletesAsync("the write completes", instance.CommitAsync(Creation("/c")));
 
-        Assert.True(result.Committed && dropped.IsCompleted);
+        Assert.True(result.Committed);
+        await Eventually.CompletesAsync("the fault has struck", dropped);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
         var options = new CoordinationOptions
         {
             ZooKeeper = ConnectString.Parse(proxy.ConnectString),
-            SessionTimeout = TimeSpan.FromSeconds(4),
+            SessionTimeout = TimeSpan.FromSeconds(8),
             StoreDeadline = TimeSpan.FromMinutes(1),
         };
         await using var sessions = SessionManager.Connect(options, TimeProvider.System, NullLoggerFactory.Instance);

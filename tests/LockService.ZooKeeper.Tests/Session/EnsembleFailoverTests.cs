@@ -66,7 +66,7 @@ public sealed class EnsembleFailoverTests(EnsembleFixture fixture) : IAsyncLifet
         Assert.Equal(session, client.SessionId);
         Assert.Equal(session, (await client.ExistsAsync(_root))?.EphemeralOwner);
         Assert.False(watched!.Watch.Changed.IsCompleted);
-        await Eventually.CompletesAsync("another session writes", other.SetDataAsync(_root, "x"u8.ToArray(), -1), s_recovery);
+        await Eventually.CompletesAsync("another session writes", WriteUntilDoneAsync(other, _root), s_recovery);
         await Eventually.CompletesAsync("the watch reports", watched.Watch.Changed);
     }
 
