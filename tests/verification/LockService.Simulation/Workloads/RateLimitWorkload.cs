@@ -85,8 +85,8 @@ internal sealed class RateLimitWorkload : IWorkload
         );
 
     /// <summary>
-    /// How far an instance's shared clock runs behind that of the instance that writes it. The value travels four times: in the write, the
-    /// watch event, the read and its reply.
+    /// How far an instance's shared clock runs behind that of the instance that writes it. The lag is four one-way network delays: the
+    /// write, the watch event, the read and its reply.
     /// </summary>
     private TimeSpan ClockLag => 4 * _cluster.Distance;
 
