@@ -126,10 +126,10 @@ class Model:
         self._changed.wait(min(left, seconds))
         return True
 
-    def _acquire(self, request: Request, name: str, error_code: str | None) -> Response:
+    def _acquire(self, request: Request, name: str, error_code: str) -> Response:
         body, resource = request.json(), (request.parts[1], name)
         ttl = body.get("ttlMs", 30000)
-        while error_code and (left := self._held.get(resource, ("", 0.0))[1] - time.monotonic()) > 0:
+        while (left := self._held.get(resource, ("", 0.0))[1] - time.monotonic()) > 0:
             if not self._wait(request, left):
                 return problem(409, error_code, 1000, holders=[], queueLength=0)
         token = next(self._numbers)
@@ -156,7 +156,7 @@ class Model:
         return self._acquire(request, name, "not-elected")
 
     def _semaphores_acquire(self, request: Request, name: str) -> Response:
-        return self._acquire(request, name, None)
+        return self._acquire(request, name, "no-permits")  # Every semaphore has one permit.
 
     def _semaphores_put(self, request: Request, name: str) -> Response:
         return reply(name=name, **request.json())

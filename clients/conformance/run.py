@@ -94,7 +94,7 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
             _, _, kind, name, *_ = request.path.split("/")
             expect(service.preferred(f"{kind}/{unquote(name)}"), request.instance, f"the instance for {request.path}")
         service.heal()
-        if scenario["steps"][-1].get("do") != "close":
+        if all(step.get("do") != "close" for step in scenario["steps"]):
             expect({}, driver.do({"do": "close"}), "close")
     finally:
         service.end()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import inspect
 import json
 import math
@@ -16,6 +17,7 @@ from lockservice import AsyncClient, Client, Message, RejectMessage, ReleaseMess
 
 USE_ASYNCIO = "--asyncio" in sys.argv
 leases: dict[str, Any] = {}
+workers: dict[str, tuple[threading.Event, asyncio.Task[None]]] = {}
 
 
 async def result(value: Any) -> Any:
@@ -35,6 +37,12 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             return keep(name, await result(client.semaphore(name, permits=step.get("permits", 1), **times).acquire()))
         case "campaign":
             return keep(name, await result(client.election(name, **times).campaign()))
+        case "start":
+            await start(client, step["under"], name, times["ttl"])
+        case "finish":
+            may_finish, task = workers.pop(name)
+            may_finish.set()
+            await asyncio.gather(task, return_exceptions=True)
         case "lease":
             lease = leases[name]
             return {"held": lease.is_held, "lost": lease.lost.is_set(), "remainingMs": lease.remaining * 1000}
@@ -73,6 +81,38 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
 def keep(name: str, lease: Any) -> dict[str, Any]:
     leases[name] = lease
     return {"fencingToken": lease.fencing_token}
+
+
+async def start(client: Any, under: str, name: str, ttl: float) -> None:
+    started, may_finish = threading.Event(), threading.Event()
+
+    def work(lease: Any, *_: object) -> None:
+        started.set()
+        lease.lost.wait()
+        may_finish.wait()
+
+    async def work_async(_: object) -> None:
+        started.set()
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.Event().wait()
+        await asyncio.to_thread(may_finish.wait)
+
+    def run() -> None:
+        if under == "campaign":
+            client.run_while_leader(name, work, ttl=ttl)
+        else:
+            with getattr(client, under)(name, ttl=ttl) as lease:
+                work(lease)
+
+    async def run_async() -> None:
+        if under == "campaign":
+            await client.run_while_leader(name, work_async, ttl=ttl)
+        else:
+            async with getattr(client, under)(name, ttl=ttl) as lease:
+                await work_async(lease)
+
+    workers[name] = (may_finish, asyncio.create_task(run_async() if USE_ASYNCIO else asyncio.to_thread(run)))
+    await asyncio.to_thread(started.wait)
 
 
 async def consume(client: Any, step: dict[str, Any]) -> dict[str, Any]:

@@ -9,6 +9,7 @@ type Step = Record<string, any>;
 let client: Client;
 const leases = new Map<string, Lease>();
 const signals = new Map<string, AbortSignal>();
+const finishers = new Map<string, () => Promise<unknown>>();
 
 async function play(step: Step, signal: AbortSignal): Promise<object | undefined> {
   const { name, key, ttlMs = 30_000, waitMs = 0 } = step;
@@ -32,6 +33,10 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return keep(name, await client.semaphores.acquire(name, { ...options, permits: step.permits }));
     case "campaign":
       return keep(name, await client.elections.campaign(name, options));
+    case "start":
+      return void (await start(step.under, name, ttlMs));
+    case "finish":
+      return void (await finishers.get(name)!());
     case "lease": {
       const { isHeld: held, remainingMs } = leases.get(name)!;
       return { held, lost: signals.get(name)!.aborted, remainingMs };
@@ -79,6 +84,31 @@ function keep(name: string, lease: Lease): object {
   leases.set(name, lease);
   signals.set(name, lease.signal);
   return { fencingToken: lease.fencingToken };
+}
+
+function start(under: string, name: string, ttlMs: number): Promise<void> {
+  return new Promise((started, failed) => {
+    let finish!: () => void;
+    const mayFinish = new Promise<void>((resolve) => (finish = resolve));
+    const task = async (signal: AbortSignal) => {
+      started();
+      await once(signal, "abort");
+      await mayFinish;
+    };
+    const wrappers: Record<string, () => Promise<void>> = {
+      lock: () => client.withLock(name, (lease) => task(lease.signal), { ttlMs }),
+      campaign: () => client.runWhileLeader(name, task, { ttlMs }),
+      async semaphore() {
+        await using permit = await client.semaphores.acquire(name, { ttlMs });
+        await task(permit.signal);
+      },
+    };
+    const ended = wrappers[under]!().catch(failed);
+    finishers.set(name, () => {
+      finish();
+      return ended;
+    });
+  });
 }
 
 async function work(step: Step, count: number, fail: number): Promise<object> {
