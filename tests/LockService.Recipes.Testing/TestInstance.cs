@@ -161,7 +161,7 @@ internal sealed class TestInstance : IAsyncDisposable
     }
 
     /// <summary>Waits until <see cref="Direct"/> has reconnected after a server restart. Earlier requests would fail.</summary>
-    internal Task DirectIsBackAsync() => Eventually.TrueAsync("the observer is connected again", async () =>
+    internal Task WaitForDirectClientAsync() => Eventually.TrueAsync("the observer is connected again", async () =>
         {
             try
             {

@@ -55,11 +55,11 @@ internal sealed class TestInstances : IAsyncDisposable
         await Observer.GetChildrenAsync("/lockservice/instances") is { } registered
         && registered.Names.Select(InstanceRegistry.InstanceOf).Contains(instance.InstanceId);
 
-    /// <inheritdoc cref="LockNodes.ContendersAsync"/>
-    internal Task<IReadOnlyList<string>> ContendersAsync(string lockName) => Observer.ContendersAsync(lockName);
+    /// <inheritdoc cref="LockNodes.ReadHoldersAndWaitersAsync"/>
+    internal Task<IReadOnlyList<string>> ReadHoldersAndWaitersAsync(string lockName) => Observer.ReadHoldersAndWaitersAsync(lockName);
 
-    /// <inheritdoc cref="LockNodes.QueueIsAsync"/>
-    internal Task QueueIsAsync(string name, int contenders) => Observer.QueueIsAsync(name, contenders);
+    /// <inheritdoc cref="LockNodes.WaitForHoldersAndWaitersAsync"/>
+    internal Task WaitForHoldersAndWaitersAsync(string name, int count) => Observer.WaitForHoldersAndWaitersAsync(name, count);
 
     internal static async Task<LeaseGrant> GrantedAsync(Task<AcquireResult> acquiring)
     {

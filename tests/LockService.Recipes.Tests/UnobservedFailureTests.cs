@@ -81,7 +81,7 @@ public sealed class UnobservedFailureTests
         Task create = proxy.DropNextReply(RequestKind.Multi);
         Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
         await Eventually.CompletesAsync("the faults struck", Task.WhenAll(create, sync));
-        await instances.QueueIsAsync("report", 2);
+        await instances.WaitForHoldersAndWaitersAsync("report", 2);
         await other.ReleaseAsync("report", held.LeaseId);
         LeaseGrant granted = await TestInstances.GrantedAsync(waiting);
         Task release = proxy.DropNextReply(RequestKind.Multi);

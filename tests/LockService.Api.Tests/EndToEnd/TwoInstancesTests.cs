@@ -30,15 +30,15 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
         string kept = (await Cluster.One.PostAsync("/v1/locks/kept/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Expect(200).Text("leaseId");
         Task<Response> dying = Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
-        await QueueIsAsync("contended", 1);
+        await WaitForQueueLengthAsync("contended", 1);
         Task<Response> surviving = Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 });
-        await QueueIsAsync("contended", 2);
+        await WaitForQueueLengthAsync("contended", 2);
 
         await Cluster.One.KillAsync();
         await Assert.ThrowsAsync<HttpRequestException>(() => Eventually.CompletesAsync("the wait ends", dying));
 
         Assert.Equal(HttpStatusCode.OK, (await Cluster.Two.PostAsync("/v1/locks/kept/renew", new { leaseId = kept })).Status);
-        await QueueIsAsync("contended", 1);
+        await WaitForQueueLengthAsync("contended", 1);
         Assert.False(surviving.IsCompleted, "the waiter took the lock from its holder");
         (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Expect(204);
         Response served = await Eventually.CompletesAsync("the next waiter elsewhere is served", surviving);
@@ -72,7 +72,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
         [
             .. Enumerable.Range(0, 50).Select(_ => Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 })),
         ];
-        await QueueIsAsync("contended", 50);
+        await WaitForQueueLengthAsync("contended", 50);
 
         await Cluster.One.TerminateAsync();
 
@@ -81,11 +81,11 @@ public sealed class TwoInstancesTests() : ClusterTests(2)
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "draining"), (response.Status, response.Text("code")))
         );
         Assert.Equal(0, await Eventually.CompletesAsync("the process exits", Cluster.One.Exited));
-        await QueueIsAsync("contended", 0);
+        await WaitForQueueLengthAsync("contended", 0);
         Assert.Equal(HttpStatusCode.NoContent, (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Status);
     }
 
-    private Task QueueIsAsync(string name, int length) =>
+    private Task WaitForQueueLengthAsync(string name, int length) =>
         Eventually.TrueAsync($"{length} wait for '{name}'", async () =>
             (await Cluster.Two.GetAsync($"/v1/locks/{name}")).Number("queueLength") == length
         );

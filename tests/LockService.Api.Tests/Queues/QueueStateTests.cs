@@ -28,10 +28,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         string id = (await PostAsync("enqueue", """{"body":1,"delayMs":600000}""")).Expect(201).Text("messageId");
         (await PostAsync("enqueue", """{"body":2}""")).Expect(201);
 
-        await StateIsAsync(ready: 1, delayed: 1);
+        await WaitForStateAsync(ready: 1, delayed: 1);
         Assert.Equal([1], Items(await PeekAsync("delayed")).Select(Body));
         (await fixture.Caller.SendAsync(HttpMethod.Patch, $"{_queue}/messages/{id}", """{"delayMs":700}""")).Expect(200);
-        await StateIsAsync(ready: 2);
+        await WaitForStateAsync(ready: 2);
         Assert.Equal([1, 2], (await DequeueAsync("""{"max":10}""")).Select(Body));
     }
 
@@ -49,7 +49,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             return Body(message) == 2;
         });
 
-        await StateIsAsync(ready: 1);
+        await WaitForStateAsync(ready: 1);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
                 .Body
         );
 
-        await StateIsAsync(ready: 1, delayed: 1);
+        await WaitForStateAsync(ready: 1, delayed: 1);
         JsonNode again = Assert.Single(await DequeueAsync("""{"max":2}"""));
         Assert.Equal((1, 2), (Body(again), (int)again["deliveryCount"]!));
         (await PostAsync("nack", Leases(leased[0]))).ExpectProblem(410, "lease-lost");
@@ -137,7 +137,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             (await PostAsync("nack", Leases(Assert.Single(await DequeueAsync())))).Expect(200);
         }
 
-        await StateIsAsync(ready: 1, dead: 1);
+        await WaitForStateAsync(ready: 1, dead: 1);
         JsonNode dead = Assert.Single(Items(await PeekAsync("dead")));
         Assert.Equal((1, 2, "dead"), (Body(dead), (int)dead["deliveryCount"]!, (string)dead["state"]!));
 
@@ -154,7 +154,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await PostAsync("enqueue", """{"body":1}""")).Expect(201);
         Assert.Single(await DequeueAsync("""{"leaseMs":500}"""));
 
-        await StateIsAsync(dead: 1);
+        await WaitForStateAsync(dead: 1);
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
 
         (await PostAsync("ack", Leases(Assert.Single(await DequeueAsync())))).Expect(200);
         (await PostAsync("enqueue", """{"body":4}""")).Expect(201);
-        await StateIsAsync(ready: 2, delayed: 1);
+        await WaitForStateAsync(ready: 2, delayed: 1);
     }
 
     [Fact]
@@ -341,7 +341,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         return [.. response.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
     }
 
-    private Task StateIsAsync(long ready = 0, long delayed = 0, long leased = 0, long dead = 0) =>
+    private Task WaitForStateAsync(long ready = 0, long delayed = 0, long leased = 0, long dead = 0) =>
         Eventually.TrueAsync($"{ready} are ready, {delayed} delayed, {leased} leased, {dead} dead", async () =>
         {
             Response state = (await fixture.Caller.GetAsync(_queue)).Expect(200);

@@ -64,7 +64,7 @@ public sealed class BridgedAcquirerTests
             await Assert.ThrowsAsync<StoreUnavailableException>(() => locks.AcquireAsync("report", s_try, default));
 
             await Eventually.TrueAsync("only the bridged client is left", async () =>
-                (await ContendersAsync(cluster, "report")).SequenceEqual([holder])
+                (await ReadLockZnodesAsync(cluster, "report")).SequenceEqual([holder])
             );
         });
 
@@ -97,7 +97,7 @@ public sealed class BridgedAcquirerTests
             }
 
             await Eventually.TrueAsync("only the bridged client is left", async () =>
-                (await ContendersAsync(cluster, "report")).SequenceEqual([holder])
+                (await ReadLockZnodesAsync(cluster, "report")).SequenceEqual([holder])
             );
             Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/report"));
         });
@@ -118,7 +118,7 @@ public sealed class BridgedAcquirerTests
                 cluster.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
             );
             string bridged = await EnterAsync(cluster, "report");
-            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
+            Assert.Equal(2, (await ReadLockZnodesAsync(cluster, "report")).Count);
 
             await (
                 end switch
@@ -132,7 +132,7 @@ public sealed class BridgedAcquirerTests
             );
 
             await Eventually.TrueAsync("the lease has ended", async () =>
-                (await ContendersAsync(cluster, "report")).SequenceEqual([bridged])
+                (await ReadLockZnodesAsync(cluster, "report")).SequenceEqual([bridged])
             );
             Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/report"));
         });
@@ -146,15 +146,15 @@ public sealed class BridgedAcquirerTests
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) }, default)
             );
             string bridged = await EnterAsync(cluster, "report");
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
 
             LeaseResourceState state = await locks.GetAsync("report", default);
             Assert.Equal((0, 1), (state.Holders.Count, state.QueueLength));
             await cluster.PassAsync(TimeSpan.FromSeconds(55));
-            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
+            Assert.Equal(2, (await ReadLockZnodesAsync(cluster, "report")).Count);
 
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
-            Assert.Equal([bridged], await ContendersAsync(cluster, "report"));
+            Assert.Equal([bridged], await ReadLockZnodesAsync(cluster, "report"));
         });
 
     [Fact]
@@ -167,13 +167,13 @@ public sealed class BridgedAcquirerTests
             string holder = await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = dying.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromHours(1) }, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(30));
-            Assert.Equal(2, (await ContendersAsync(cluster, "report")).Count);
+            Assert.Equal(2, (await ReadLockZnodesAsync(cluster, "report")).Count);
 
             network.Refuse(TimeSpan.FromHours(1));
             network.Cut();
             await cluster.PassAsync(TimeSpan.FromSeconds(25));
 
-            Assert.Equal([holder], await ContendersAsync(cluster, "report"));
+            Assert.Equal([holder], await ReadLockZnodesAsync(cluster, "report"));
             await Assert.ThrowsAnyAsync<CoordinationException>(() => waiting);
         });
 
@@ -214,7 +214,7 @@ public sealed class BridgedAcquirerTests
             Assert.Equal(["bridged", "me"], state.Holders.Select(holder => holder.Owner));
             Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
             await locks.ReleaseAsync("report", first.LeaseId);
-            Assert.Equal([reader, writer], await ContendersAsync(cluster, "report"));
+            Assert.Equal([reader, writer], await ReadLockZnodesAsync(cluster, "report"));
         });
 
     [Fact]
@@ -272,7 +272,7 @@ public sealed class BridgedAcquirerTests
             instance.Drain();
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
         });
 
     private static CoordinationOptions Bridged(CoordinationOptions options) =>
@@ -299,8 +299,8 @@ public sealed class BridgedAcquirerTests
         ).Path;
     }
 
-    /// <summary>The paths of a bridged lock's contenders, in queue order.</summary>
-    private static async Task<IReadOnlyList<string>> ContendersAsync(VirtualCluster cluster, string name) =>
+    /// <summary>The paths of the znodes of a bridged lock's holder and waiters, in queue order.</summary>
+    private static async Task<IReadOnlyList<string>> ReadLockZnodesAsync(VirtualCluster cluster, string name) =>
         [
             .. (await cluster.Observer.GetChildrenAsync($"{Folder}/{name}"))!
                 .Names.OrderBy(node => node[^10..])

@@ -80,7 +80,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
             network.Strike(fault, kind);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await Eventually.TrueAsync("the fault struck", () => !network.IsFaultWaiting);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
 
             await other.ReleaseAsync("report", held.LeaseId);
 
@@ -201,7 +201,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
             Assert.True(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
 
             Assert.False(network.IsFaultWaiting);
-            Assert.Empty(await cluster.Observer.ContendersAsync("report"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("report"));
             Assert.False(await instance.Locks.ReleaseAsync("report", grant.LeaseId));
         });
 
@@ -250,7 +250,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
 
             await Eventually.TrueAsync("the instance is back", () => instance.Status.Connected);
             Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
-            Assert.Empty(await cluster.Observer.ContendersAsync("other"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("other"));
         });
 
     [Fact]

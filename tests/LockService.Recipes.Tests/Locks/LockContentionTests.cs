@@ -49,7 +49,7 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
         );
 
         Assert.Equal(clients * cycles, witness.Entered);
-        Assert.Empty(await _instances.ContendersAsync("hot"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("hot"));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
         );
 
         Assert.Equal(clients * cycles, witness.Entered);
-        await _instances.QueueIsAsync("tried", 0);
+        await _instances.WaitForHoldersAndWaitersAsync("tried", 0);
     }
 
     [Theory]
@@ -215,6 +215,6 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                 })
         );
 
-        Assert.Empty(await _instances.ContendersAsync("mixed"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("mixed"));
     }
 }

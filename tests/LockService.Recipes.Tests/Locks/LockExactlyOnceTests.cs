@@ -145,7 +145,7 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
             Key = change == Change.HandOverToKeyedWaiter ? Key(key + " of the waiter") : null,
         };
         Task<string> waiter = GrantAsync(instance.Locks.AcquireAsync("l", options, CancellationToken.None));
-        await instance.Direct.QueueIsAsync("l", 2);
+        await instance.Direct.WaitForHoldersAndWaitersAsync("l", 2);
         return waiter;
     }
 
@@ -197,7 +197,7 @@ public abstract class LockExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunne
         // A waiter whose session expired is removed in the background.
         await Eventually.TrueAsync("nobody waits", async () => (await instance.Direct.QueueAsync("l")).Waiters.Length == 0);
         var holders = new List<string>();
-        foreach (string contender in await instance.Direct.ContendersAsync("l"))
+        foreach (string contender in await instance.Direct.ReadHoldersAndWaitersAsync("l"))
         {
             Stat holder = (await instance.Direct.ExistsAsync($"{Directory}/{contender}"))!.Value;
             Assert.Equal(0, holder.EphemeralOwner);

@@ -32,7 +32,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         Assert.Equal(first with { ExpiresAt = default }, again with { ExpiresAt = default, Waited = first.Waited });
         Assert.True(request.Replayed);
-        Assert.Single(await _instances.ContendersAsync("l"));
+        Assert.Single(await _instances.ReadHoldersAndWaitersAsync("l"));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
             LeaseGrant[] grants = await Task.WhenAll(GrantedAsync(one, $"k{i}", name: $"l{i}"), GrantedAsync(two, $"k{i}", name: $"l{i}"));
 
             Assert.Equal((grants[0].LeaseId, grants[0].FencingToken), (grants[1].LeaseId, grants[1].FencingToken));
-            await _instances.QueueIsAsync($"l{i}", 1);
+            await _instances.WaitForHoldersAndWaitersAsync($"l{i}", 1);
         }
     }
 
@@ -69,13 +69,13 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
                 )
             ),
         ];
-        await _instances.QueueIsAsync("l", 3);
+        await _instances.WaitForHoldersAndWaitersAsync("l", 3);
 
         await one.Locks.ReleaseAsync("l", held.LeaseId);
 
         LeaseGrant[] grants = [await TestInstances.GrantedAsync(waiting[0]), await TestInstances.GrantedAsync(waiting[1])];
         Assert.Equal((grants[0].LeaseId, grants[0].FencingToken), (grants[1].LeaseId, grants[1].FencingToken));
-        await _instances.QueueIsAsync("l", 1);
+        await _instances.WaitForHoldersAndWaitersAsync("l", 1);
     }
 
     [Fact]
@@ -215,7 +215,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         {
             Coordination instance = cluster.Start();
             await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
-            await cluster.Observer.QueueIsAsync("l", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 0);
             KeyedRequest request = TestKeys.Request("k", scope: "l");
 
             AcquireResult again = await instance.Locks.AcquireAsync(
@@ -226,7 +226,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
             Assert.IsType<AcquireResult.Ended>(again);
             Assert.False(request.Replayed);
-            Assert.Empty(await cluster.Observer.ContendersAsync("l"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("l"));
         });
 
     [Fact]
@@ -273,7 +273,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         Task<AcquireResult> lost = one.Locks.AcquireAsync("l", Options(TestKeys.Request("k", scope: "l"), wait: wait), leaving.Token);
         if (waited)
         {
-            await _instances.QueueIsAsync("l", 2);
+            await _instances.WaitForHoldersAndWaitersAsync("l", 2);
             // Instance two grants the lock to the waiter as part of the release. Stall the replies to instance one, so that it learns of
             // the grant only after the waiting client has disconnected.
             proxy.Stall(ProxyDirections.ToClient);
@@ -289,7 +289,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         LeaseGrant again = await GrantedAsync(two, "k", wait: wait);
 
-        await _instances.QueueIsAsync("l", 1);
+        await _instances.WaitForHoldersAndWaitersAsync("l", 1);
         Assert.NotNull(await two.Locks.RenewAsync("l", again.LeaseId, null, CancellationToken.None));
     }
 
@@ -313,7 +313,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         await Eventually.CompletesAsync("the fault has struck", struck);
         Assert.Equal(verb == "release" ? ["True", "False", "False"] : [responses[0], responses[0], responses[0]], responses);
-        Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("l")).Count);
+        Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ReadHoldersAndWaitersAsync("l")).Count);
 
         async Task<string> CallAsync(Coordination instance) =>
             verb switch

@@ -58,7 +58,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Assert.Equal(held.FencingToken, Assert.Single(refused.State.Holders).FencingToken);
         Assert.Equal(0, refused.State.QueueLength);
         Assert.InRange(refused.RetryAfter, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
-        Assert.Single(await _instances.ContendersAsync("report"));
+        Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
         Assert.Equal((grant.LeaseId, grant.FencingToken, TimeSpan.FromSeconds(60)), (renewed!.LeaseId, renewed.FencingToken, renewed.Ttl));
         Assert.True(await two.ReleaseAsync("report", grant.LeaseId));
-        Assert.Empty(await _instances.ContendersAsync("report"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("report"));
         await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
     }
 
@@ -99,7 +99,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Assert.Null(await locks.RenewAsync("other", grant.LeaseId, null, default));
         Assert.False(await locks.ReleaseAsync("other", grant.LeaseId));
         Assert.False(await locks.ReleaseAsync("report", grant.LeaseId[1..] + "x"));
-        Assert.Single(await _instances.ContendersAsync("report"));
+        Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"));
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LockRecipe two = _instances.Start().Locks;
         LeaseGrant first = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = two.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         await two.ReleaseAsync("report", first.LeaseId);
 
@@ -182,7 +182,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         for (int i = 0; i < 6; i++)
         {
             waiting.Add(locks[i % 2].AcquireAsync("report", s_wait, default));
-            await _instances.QueueIsAsync("report", i + 2);
+            await _instances.WaitForHoldersAndWaitersAsync("report", i + 2);
         }
 
         await locks[1].ReleaseAsync("report", held.LeaseId);
@@ -203,9 +203,9 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LeaseGrant reader1 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         LeaseGrant reader2 = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         Task<AcquireResult> writer = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 3);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 3);
         Task<AcquireResult> reader3 = locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default);
-        await _instances.QueueIsAsync("report", 4);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 4);
 
         await locks.ReleaseAsync("report", reader1.LeaseId);
         Assert.False(writer.IsCompleted);
@@ -230,7 +230,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
             cluster.AssertTook(sent, TimeSpan.FromSeconds(20));
             Assert.IsType<AcquireResult.Held>(result);
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Fact]
@@ -240,14 +240,14 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         using var hangUp = new CancellationTokenSource();
         Task<AcquireResult> leaving = locks.AcquireAsync("report", s_wait, hangUp.Token);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         Task<AcquireResult> staying = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 3);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 3);
 
         await hangUp.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         await locks.ReleaseAsync("report", held.LeaseId);
         await TestInstances.GrantedAsync(staying);
     }
@@ -260,14 +260,14 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
 
             draining.Drain();
 
             await Assert.ThrowsAsync<DrainingException>(() => waiting);
             Assert.IsType<AcquireResult.Held>(await draining.Locks.AcquireAsync("report", s_try, default));
             await TestInstances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
             Assert.NotNull(await draining.Locks.RenewAsync("report", held.LeaseId, null, default));
         });
 
@@ -315,10 +315,10 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LockRecipe locks = _instances.Start(change: o => o with { MaxWaiters = 1 }).Locks;
         await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         _ = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         await Assert.ThrowsAsync<TooManyWaitersException>(() => locks.AcquireAsync("report", s_wait, default));
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
     }
 
     [Fact]

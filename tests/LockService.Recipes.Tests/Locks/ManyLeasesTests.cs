@@ -204,7 +204,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             Coordination instance = cluster.Start();
             string denied = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default))).LeaseId;
             string allowed = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId;
-            string node = Assert.Single(await cluster.Observer.ContendersAsync("a"));
+            string node = Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("a"));
             await cluster.Observer.AllowOnlyAsync($"/lockservice/locks/a/{node}", Permissions.Read);
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.RenewAsync([denied, "unknown"], 2 * s_long, default));

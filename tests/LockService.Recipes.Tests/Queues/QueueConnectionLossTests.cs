@@ -253,7 +253,7 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
             proxy.Refuse();
             proxy.Cut();
             await (loss == Loss.ReplyAndSession ? instance.KillSessionAsync() : own!.RestartAsync());
-            await instance.DirectIsBackAsync();
+            await instance.WaitForDirectClientAsync();
             proxy.Admit();
         };
     }

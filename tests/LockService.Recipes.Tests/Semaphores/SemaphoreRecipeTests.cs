@@ -93,13 +93,13 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             await GrantedAsync(_two.AcquireAsync("s", Permits(), default)),
         ];
         Task<PermitResult> large = _two.AcquireAsync("s", Permits(3, wait: s_long), default);
-        await QueueIsAsync(1);
+        await WaitForQueueLengthAsync(1);
         Task<PermitResult>[] small =
         [
             _one.AcquireAsync("s", Permits(wait: s_long), default),
             _two.AcquireAsync("s", Permits(wait: s_long), default),
         ];
-        await QueueIsAsync(3);
+        await WaitForQueueLengthAsync(3);
 
         Assert.True(await _one.ReleaseAsync("s", held[1].LeaseId));
         Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("s", Permits(), default));
@@ -132,7 +132,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
         [
             .. Enumerable.Range(0, permits).Select(_ => _one.AcquireAsync("s", Permits(wait: s_long), default)),
         ];
-        await QueueIsAsync(permits);
+        await WaitForQueueLengthAsync(permits);
 
         for (int i = 0; i < permits; i++)
         {
@@ -198,7 +198,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             Enumerable.Range(0, 3).Select(_ => GrantedAsync(_one.AcquireAsync("s", Permits(), default)))
         );
         Task<PermitResult> waiting = _two.AcquireAsync("s", Permits(wait: s_long), default);
-        await QueueIsAsync(1);
+        await WaitForQueueLengthAsync(1);
 
         SemaphoreState lowered = (await _one.SetAsync("s", 1, StateCondition.None, null, default))!;
         Assert.Equal((1, 0, 3), (lowered.Limit, lowered.Available, lowered.Holders.Count));
@@ -224,13 +224,13 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             _one.AcquireAsync("s", Permits(wait: s_long), default),
             _two.AcquireAsync("s", Permits(2, wait: s_long), default),
         ];
-        await QueueIsAsync(2);
+        await WaitForQueueLengthAsync(2);
         Task<PermitResult>[] large =
         [
             _one.AcquireAsync("s", Permits(4, wait: s_long), default),
             _two.AcquireAsync("s", Permits(4, wait: s_long), default),
         ];
-        await QueueIsAsync(4);
+        await WaitForQueueLengthAsync(4);
 
         await _two.SetAsync("s", 3, StateCondition.None, null, default);
         foreach (Task<PermitResult> refused in large)
@@ -259,7 +259,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             _one.AcquireAsync("s", Permits(wait: s_long), default),
             _two.AcquireAsync("s", Permits(wait: s_long), default),
         ];
-        await QueueIsAsync(2);
+        await WaitForQueueLengthAsync(2);
         Assert.Equal(RemoveResult.InUse, await _two.RemoveAsync("s", null, StateCondition.None, null));
         Assert.Equal(
             RemoveResult.ConditionFailed,
@@ -451,7 +451,7 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             }
         });
 
-    private Task QueueIsAsync(int waiters) =>
+    private Task WaitForQueueLengthAsync(int waiters) =>
         Eventually.TrueAsync($"{waiters} wait", async () => (await _one.GetAsync("s", default))!.QueueLength == waiters);
 
     private async Task<(int Available, int QueueLength)> StateAsync()

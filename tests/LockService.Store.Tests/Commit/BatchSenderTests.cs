@@ -82,7 +82,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         instance.Proxy.Cut();
         instance.Proxy.Resume();
         await server.StartAsync();
-        await instance.DirectIsBackAsync();
+        await instance.WaitForDirectClientAsync();
 
         CommitResult result = await Eventually.CompletesAsync("the write completes", write);
         Assert.True(result.Committed);

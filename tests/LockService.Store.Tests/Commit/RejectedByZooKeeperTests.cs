@@ -36,7 +36,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
         LockRecipe granting = _instances.Start().Locks;
         LockRecipe renewing = byTheGrantingInstance ? granting : _instances.Start().Locks;
         LeaseGrant grant = await TestInstances.GrantedAsync(granting.AcquireAsync("report", s_try, CancellationToken.None));
-        string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
+        string holder = $"{Directory}/{Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"))}";
         await AllowAsync(holder, left);
 
         await IsUnavailableAsync(renewing.RenewAsync("report", grant.LeaseId, null, CancellationToken.None));
@@ -65,7 +65,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
         LeaseGrant grant = await TestInstances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Key = Key("k") }, CancellationToken.None)
         );
-        string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
+        string holder = $"{Directory}/{Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"))}";
         await AllowAsync(holder, Permissions.None);
 
         await IsUnavailableAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, CancellationToken.None));
@@ -90,7 +90,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
 
         await AllowAsync(Directory, Permissions.All);
         Assert.Equal(grant.FencingToken, Assert.Single((await locks.GetAsync("report", CancellationToken.None)).Holders).FencingToken);
-        await _instances.QueueIsAsync("report", 1);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 1);
     }
 
     [Theory]
@@ -124,8 +124,8 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
         );
 
         Assert.Equal(1, (await instance.Counters.GetAsync("c", CancellationToken.None))!.Value);
-        await _instances.QueueIsAsync("report", 1);
-        await _instances.QueueIsAsync("free", 0);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 1);
+        await _instances.WaitForHoldersAndWaitersAsync("free", 0);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
         Coordination instance = Start();
         LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
         Task<AcquireResult> waiter = instance.Locks.AcquireAsync("held", s_try with { Wait = TimeSpan.FromMinutes(5) }, default);
-        await _instances.QueueIsAsync("held", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("held", 2);
         await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
         await instance.Queues.EnqueueAsync("old", [.. Enumerable.Range(0, 3).Select(_ => new NewMessage("1"u8.ToArray()))], null, default);
 

@@ -144,7 +144,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
         Assert.Empty((await _reader.Locks.GetWaitsAsync(_ => true, default)).Waits);
         using var stop = new CancellationTokenSource();
         Task waiting = _writer.Locks.AcquireAsync("l7", s_hold with { Owner = "waiter", Wait = TimeSpan.FromMinutes(5) }, stop.Token);
-        await _writer.Direct.QueueIsAsync("l7", 2);
+        await _writer.Direct.WaitForHoldersAndWaitersAsync("l7", 2);
         int before = Reads();
 
         // The first call finds the waiter because a watch event reported the change to "l7". No event precedes the second call, so the

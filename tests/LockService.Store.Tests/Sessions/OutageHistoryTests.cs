@@ -27,7 +27,7 @@ public sealed class OutageHistoryTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
             TimeSpan granted = cluster.Now;
 
-            for (int i = 0; i < 300 && (await cluster.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; i < 300 && (await cluster.Observer.ReadHoldersAndWaitersAsync("a")).Count > 0; i++)
             {
                 if (i % 40 == 0)
                 {
@@ -51,7 +51,7 @@ public sealed class OutageHistoryTests
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 10 * s_second }, default));
             TimeSpan ready = TimeSpan.Zero;
 
-            for (int i = 0; ready < 20 * s_second && (await cluster.Observer.ContendersAsync("a")).Count > 0; i++)
+            for (int i = 0; ready < 20 * s_second && (await cluster.Observer.ReadHoldersAndWaitersAsync("a")).Count > 0; i++)
             {
                 if (i % 15 == 0)
                 {

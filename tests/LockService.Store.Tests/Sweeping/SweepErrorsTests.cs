@@ -61,8 +61,8 @@ public sealed class SweepErrorsTests
             // Wait for two sweeps: the one at start-up, and the next one after the default interval.
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 
-            Assert.Empty(await cluster.Observer.ContendersAsync("open-1"));
-            Assert.Empty(await cluster.Observer.ContendersAsync("open-2"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("open-1"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("open-2"));
             Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
             Assert.Equal(2, log.Count);
             Assert.All(log.GetSnapshot(), line => Assert.Contains("rejected 2 operations", line.Message, StringComparison.Ordinal));
@@ -71,8 +71,8 @@ public sealed class SweepErrorsTests
             await AllowAsync(cluster, "closed-1", Permissions.All);
             await AllowAsync(cluster, "closed-2", Permissions.All);
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
-            Assert.Empty(await cluster.Observer.ContendersAsync("closed-1"));
-            Assert.Empty(await cluster.Observer.ContendersAsync("closed-2"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("closed-1"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("closed-2"));
         });
 
     private static Task CompleteAsync(TaskCompletionSource step)

@@ -84,7 +84,7 @@ public sealed class SweepsTests
 
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 
-            Assert.Empty(await cluster.Observer.ContendersAsync("orphan"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("orphan"));
             Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
         });
 }

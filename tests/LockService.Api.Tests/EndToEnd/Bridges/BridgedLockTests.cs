@@ -64,11 +64,11 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         Assert.Equal((HttpStatusCode.Conflict, 2), (refused.Status, refused.Json["holders"]!.AsArray().Count));
 
         Task<bool> writer = clients[library].AcquireAsync(1, PathOf(name), shared: false);
-        await QueueIsAsync(name, 1);
+        await WaitForQueueLengthAsync(name, 1);
         Task<Response> last = AcquireAsync(1, name);
-        await QueueIsAsync(name, 2);
+        await WaitForQueueLengthAsync(name, 2);
         await clients[library].ReleaseAsync(0);
-        await HoldersAreAsync(name, 1);
+        await WaitForHoldersAsync(name, 1);
         Assert.False(writer.IsCompleted, "the bridged writer has the lock beside a reader");
         await ReleaseAsync(1, name, reader);
 
@@ -84,7 +84,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         string name = $"{library}-released";
         Response grant = await AcquireAsync(0, name);
         Task<bool> bridged = clients[library].AcquireAsync(0, PathOf(name), shared: false);
-        string waiter = (string)(await QueueIsAsync(name, 1)).Json["waiters"]![0]!["owner"]!;
+        string waiter = (string)(await WaitForQueueLengthAsync(name, 1)).Json["waiters"]![0]!["owner"]!;
         Assert.NotEmpty(waiter);
 
         await ReleaseAsync(1, name, grant);
@@ -115,7 +115,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         string name = $"{library}-given";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
         Task<Response> waiter = AcquireAsync(0, name);
-        await QueueIsAsync(name, 1);
+        await WaitForQueueLengthAsync(name, 1);
 
         await clients[library].ReleaseAsync(0);
 
@@ -129,7 +129,7 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         await using IBridgedClient dying = clients.StartNew(library);
         Assert.True(await dying.AcquireAsync(0, PathOf(name), shared: false));
         Task<Response> waiter = AcquireAsync(0, name);
-        await QueueIsAsync(name, 1);
+        await WaitForQueueLengthAsync(name, 1);
 
         dying.Kill();
 
@@ -145,9 +145,9 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         string name = $"{library}-order";
         Response first = await AcquireAsync(0, name);
         Task<bool> reader = clients[library].AcquireAsync(0, PathOf(name), shared: true);
-        await QueueIsAsync(name, 1);
+        await WaitForQueueLengthAsync(name, 1);
         Task<Response> second = AcquireAsync(0, name);
-        await QueueIsAsync(name, 2);
+        await WaitForQueueLengthAsync(name, 2);
 
         await ReleaseAsync(1, name, first);
 
@@ -182,13 +182,13 @@ public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<Bri
         Assert.True(released.Status == HttpStatusCode.NoContent, released.ToString());
     }
 
-    private Task<Response> QueueIsAsync(string name, int length) =>
-        StateIsAsync(name, $"{length} wait for '{name}'", state => state.Number("queueLength") == length);
+    private Task<Response> WaitForQueueLengthAsync(string name, int length) =>
+        WaitForStateAsync(name, $"{length} wait for '{name}'", state => state.Number("queueLength") == length);
 
-    private Task<Response> HoldersAreAsync(string name, int count) =>
-        StateIsAsync(name, $"{count} hold '{name}'", state => state.Json["holders"]!.AsArray().Count == count);
+    private Task<Response> WaitForHoldersAsync(string name, int count) =>
+        WaitForStateAsync(name, $"{count} hold '{name}'", state => state.Json["holders"]!.AsArray().Count == count);
 
-    private async Task<Response> StateIsAsync(string name, string reason, Func<Response, bool> condition)
+    private async Task<Response> WaitForStateAsync(string name, string reason, Func<Response, bool> condition)
     {
         Response state = null!;
         await Eventually.TrueAsync(reason, async () => condition(state = await clients.Cluster.Two.GetAsync($"/v1/locks/{name}")));

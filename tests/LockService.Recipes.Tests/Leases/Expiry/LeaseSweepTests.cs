@@ -48,7 +48,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
             await sweep.RunAsync(default);
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
         });
 
     [Fact]
@@ -66,14 +66,14 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
             await sweep.RunAsync(default);
 
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Fact]
     public async Task Lease_released_by_another_instance_is_no_longer_tracked()
     {
         LeaseGrant lease = await TestInstances.GrantedAsync(_here.Locks.AcquireAsync("report", s_long, default));
-        string holder = $"/lockservice/locks/report/{Assert.Single(await _here.Direct.ContendersAsync("report"))}";
+        string holder = $"/lockservice/locks/report/{Assert.Single(await _here.Direct.ReadHoldersAndWaitersAsync("report"))}";
         LeaseRefresh refresh = _here.Get<LeaseRefresh>();
         await refresh.RefreshAsync(TimeSpan.Zero, default);
         await using TestInstance there = await ThereAsync();
@@ -113,7 +113,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("report", s_short, default));
             await sweep.RunAsync(default);
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
 
             await sweep.RunAsync(default);
 
@@ -153,7 +153,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 await sweep.RunAsync(default);
             }
 
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             Assert.Null(ContentOf(lasting));
             Assert.NotNull(await here.Locks.RenewAsync("lasting", lasting.LeaseId, s_long.Ttl, default));
             await here.Locks.ReleaseAsync("lasting", lasting.LeaseId);
-            await cluster.Observer.QueueIsAsync("lasting", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("lasting", 0);
 
             object? ContentOf(LeaseGrant grant) => table.Known(Lease.Parse("/lockservice", grant.LeaseId)!.Path)!.Value.Content;
         });
@@ -217,7 +217,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
             await granting.DisposeAsync();
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
             cluster.AssertTook(gone, TimeSpan.FromSeconds(2));
         });
 

@@ -39,7 +39,7 @@ public sealed class LeaseTimesTests
             await TestInstances.GrantedAsync(
                 first.Locks.AcquireAsync("report", s_held with { LockDelay = delay, Ttl = TimeSpan.FromSeconds(1) }, default)
             );
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
             TimeSpan closed = cluster.Now;
             await cluster.PassAsync(delay / 2);
             network.Refuse(TimeSpan.FromDays(1));

@@ -129,7 +129,7 @@ public sealed class MaxHoldTests
                 grant = await LateIsNoneAsync(() => locks[i % instances].RenewAsync("report", leaseId, null, default));
             }
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
             // The second instance underestimates the lease's age, so it may return a TTL that ends after the maximum hold time. A TTL that
             // a client has received is never shortened, so the lease can last up to one TTL longer.
             TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
@@ -201,7 +201,7 @@ public sealed class MaxHoldTests
                 Assert.True(again is null || held + again.Ttl + again.Waited <= options.MaxHold + s_moment, $"after {held}: {again}");
             } while (again is not null);
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
             cluster.AssertTook(begin, options.MaxHold!.Value);
         });
 

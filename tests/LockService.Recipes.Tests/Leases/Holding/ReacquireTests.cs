@@ -27,14 +27,14 @@ public sealed class ReacquireTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2) }, default)
         );
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         LeaseGrant again = await TestInstances.GrantedAsync(
             other.AcquireAsync("report", s_try with { Owner = "inner", LeaseId = held.LeaseId }, default)
         );
 
         Assert.Equal((held.LeaseId, held.FencingToken, "me", held.Ttl), (again.LeaseId, again.FencingToken, again.Owner, again.Ttl));
-        Assert.Equal(2, (await _instances.ContendersAsync("report")).Count);
+        Assert.Equal(2, (await _instances.ReadHoldersAndWaitersAsync("report")).Count);
         Assert.True((await RecordAsync()).Lease >= TimeSpan.FromMinutes(2), "the original TTL must not be shortened");
         Assert.Equal(held.Ttl, (await locks.RenewAsync("report", held.LeaseId, null, default))!.Ttl);
         Assert.True(await other.ReleaseAsync("report", again.LeaseId));
@@ -71,7 +71,7 @@ public sealed class ReacquireTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         );
 
         Assert.Equal(LockMode.Shared, refused.Mode);
-        Assert.Empty(await _instances.ContendersAsync("report"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("report"));
     }
 
     [Theory]

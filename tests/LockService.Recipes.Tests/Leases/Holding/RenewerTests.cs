@@ -30,11 +30,11 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMilliseconds(500) }, default)
             );
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
 
             Assert.Null(await locks.RenewAsync("report", grant.LeaseId, null, default));
 
-            Assert.Empty(await cluster.Observer.ContendersAsync("report"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("report"));
         });
 
     [Fact]

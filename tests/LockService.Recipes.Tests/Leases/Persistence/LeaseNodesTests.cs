@@ -97,7 +97,7 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             LockRecipe locks = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
-            await cluster.Observer.QueueIsAsync("report", 4);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 4);
 
             for (int left = 3; left > 0; left--)
             {
@@ -112,7 +112,7 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 waiting.Remove(granted);
                 held = await TestInstances.GrantedAsync(granted);
                 Assert.Equal(directory!.Value.ModifiedZxid, held.FencingToken);
-                await cluster.Observer.QueueIsAsync("report", left);
+                await cluster.Observer.WaitForHoldersAndWaitersAsync("report", left);
             }
         });
 
@@ -125,9 +125,9 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         [
             .. Enumerable.Range(0, 5).Select(_ => locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default)),
         ];
-        await _instances.QueueIsAsync("report", 6);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 6);
         Task<AcquireResult> writer = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 7);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 7);
 
         await locks.ReleaseAsync("report", held.LeaseId);
 
@@ -144,9 +144,9 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LockRecipe two = _instances.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = two.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         Task<AcquireResult> second = one.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 3);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 3);
 
         await one.ReleaseAsync("report", held.LeaseId);
 
@@ -163,7 +163,7 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         LockRecipe locks = _instances.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("taken") }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Key = Key("waited") }, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         await locks.ReleaseAsync("report", held.LeaseId);
 
@@ -192,17 +192,17 @@ public sealed class LeaseNodesTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 .RenewAsync(lease, new RenewTerms(null).WithRecord(Used(), lease), instance.Pipelines.NewDeadline(), default)
         );
         await instance.Get<LeaseTerminator>().EndAsync(lease, new LeaseEnd(lease.Node), instance.Pipelines.NewDeadline(), Used());
-        Assert.Single(await _instances.ContendersAsync("report"));
+        Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"));
         Assert.IsType<AcquireResult.Ended>(await AcquireAsync("free", s_wait));
-        Assert.Empty(await _instances.ContendersAsync("free"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("free"));
         await _instances.Observer.CreateAsync($"/lockservice/idempotency/{Key("late").Shard}");
         Task<AcquireResult> waiting = AcquireAsync("report", s_wait, "late");
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         await _instances.Observer.CreateAsync(PathOf("late"));
         Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
         Assert.IsType<AcquireResult.Ended>(await Eventually.CompletesAsync("the waiter completes", waiting));
 
-        await _instances.QueueIsAsync("report", 0);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 0);
         Assert.All(records, record => Assert.False(record.IsDone));
 
         Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, string key = "used") =>

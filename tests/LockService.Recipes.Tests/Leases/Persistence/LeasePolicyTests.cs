@@ -99,7 +99,7 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
         LeaseGrant second = await TestInstances.GrantedAsync(two.AcquireAsync("report", s_try with { Owner = "the second" }, default));
 
         Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         Assert.Equal("the second", (await _instances.Observer.QueueAsync("report")).Holders[0].Owner);
         await two.ReleaseAsync("report", second.LeaseId);
@@ -163,6 +163,6 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
                 )
             );
 
-            Assert.Single(await cluster.Observer.ContendersAsync("l"));
+            Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("l"));
         });
 }

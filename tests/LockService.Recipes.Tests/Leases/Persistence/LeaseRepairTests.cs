@@ -156,7 +156,7 @@ public sealed class LeaseRepairTests
             Assert.Null(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
             Assert.False(await other.Locks.ReleaseAsync("x", grant.LeaseId));
             await other.Locks.ForceReleaseAsync("x", new ForceReleaseOptions { Caller = "admin" });
-            Assert.Empty(await cluster.Observer.ContendersAsync("x"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("x"));
         });
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class LeaseRepairTests
             await granting.Locks.AcquireAsync("x", s_waiter with { Wait = TimeSpan.FromSeconds(1) }, default);
 
             Assert.Equal("next", Assert.Single((await other.Locks.GetAsync("x", default)).Holders).Owner);
-            Assert.Single(await cluster.Observer.ContendersAsync("x"));
+            Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("x"));
         });
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed class LeaseRepairTests
 
             foreach (string name in names)
             {
-                Assert.Single(await cluster.Observer.ContendersAsync(name));
+                Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync(name));
             }
         });
 
@@ -241,7 +241,7 @@ public sealed class LeaseRepairTests
         instance.Get<LeaseRepair>().RepairAsync($"/lockservice/locks/{name}", instance.Get<CommitPipelines>().NewDeadline());
 
     private static async Task LoseAsync(VirtualCluster cluster, string name) =>
-        await cluster.Observer.DeleteAsync($"/lockservice/locks/{name}/{(await cluster.Observer.ContendersAsync(name))[0]}");
+        await cluster.Observer.DeleteAsync($"/lockservice/locks/{name}/{(await cluster.Observer.ReadHoldersAndWaitersAsync(name))[0]}");
 
     private static async Task<double> SecondsUntilGrantedAsync(VirtualCluster cluster, Coordination instance, string name)
     {

@@ -77,10 +77,10 @@ public sealed class WaiterRecoveryTests
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
             network.Stall(s_expired);
 
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
             await other.ReleaseAsync("report", held.LeaseId);
             LeaseGrant next = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 

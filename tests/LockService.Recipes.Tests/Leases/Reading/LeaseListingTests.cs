@@ -27,7 +27,7 @@ public sealed class LeaseListingTests(ZooKeeperFixture zooKeeper) : IClassFixtur
             locks.AcquireAsync("c", s_try with { Mode = LockMode.Shared, Owner = "reader" }, default)
         );
         Task<AcquireResult> waiting = locks.AcquireAsync("c", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
-        await _instances.QueueIsAsync("c", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("c", 2);
 
         Page<LeaseResourceState> page = await _instances.Start().Locks.ListAsync("", "", 100, default);
 

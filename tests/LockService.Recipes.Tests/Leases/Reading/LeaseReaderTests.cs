@@ -57,7 +57,7 @@ public sealed class LeaseReaderTests(ZooKeeperFixture zooKeeper) : IClassFixture
         LockRecipe locks = _instances.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         long came = (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.ModifiedZxid;
 
         Assert.False(await locks.VerifyAsync("report", came, default));

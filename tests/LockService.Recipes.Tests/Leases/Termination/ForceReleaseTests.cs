@@ -32,7 +32,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         LockRecipe locks = _instances.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> next = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         Task struck = breaking.Proxy.CutBeforeForwarding(RequestKind.Multi);
         breaking.Proxy.Refuse();
         Task revoked = breaking.Locks.ForceReleaseAsync("report", s_break);
@@ -53,9 +53,9 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         LockRecipe two = _instances.Start().Locks;
         LeaseGrant held = await TestInstances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = one.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         Task<AcquireResult> second = two.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 3);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 3);
 
         await two.ForceReleaseAsync("report", s_break);
 
@@ -78,7 +78,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
                 .Select(_ => TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
         );
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(5) }, default);
-        await _instances.QueueIsAsync("report", 21);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 21);
 
         await locks.ForceReleaseAsync("report", s_break);
 
@@ -154,7 +154,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         await stop.CancelAsync();
         await Eventually.CompletesAsync("all clients have finished", Task.WhenAll(clients));
-        await _instances.QueueIsAsync("report", 0);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 0);
         string revoked = string.Join('\n', breaking.LockLog.GetSnapshot().Select(record => record.Message));
         Assert.All(failedOwners, owner => Assert.Contains($"'{owner}'", revoked, StringComparison.Ordinal));
 
@@ -247,7 +247,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         await locks.ForceReleaseAsync("report", s_break with { Key = TestKeys.Request("k") });
 
-        Assert.Empty(await _instances.ContendersAsync("report"));
+        Assert.Empty(await _instances.ReadHoldersAndWaitersAsync("report"));
     }
 
     [Fact]

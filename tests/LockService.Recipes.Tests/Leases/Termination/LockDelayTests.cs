@@ -33,7 +33,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
             Task<AcquireResult> waiting = other.AcquireAsync("report", s_wait, default);
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
             TimeSpan closed = cluster.Now - TimeSpan.FromMilliseconds(20);
 
             var refused = Assert.IsType<AcquireResult.Held>(await other.AcquireAsync("report", s_try, default));
@@ -74,7 +74,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
             await locks.RenewAsync("report", held.LeaseId, TimeSpan.FromSeconds(2), default);
 
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
         });
 
     [Fact]
@@ -83,10 +83,10 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         LockRecipe locks = _instances.Start().Locks;
         await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
 
         await locks.ForceReleaseAsync("report", s_break);
-        await IsClosedAsync("report");
+        await WaitForLockDelayAsync("report");
         Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default));
         await locks.ForceReleaseAsync("report", s_break);
 
@@ -99,7 +99,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         LockRecipe locks = _instances.Start().Locks;
         await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default));
         await locks.ForceReleaseAsync("report", s_break);
-        string closure = Assert.Single(await _instances.ContendersAsync("report"));
+        string closure = Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report"));
         Stat stat = (await _instances.Observer.ExistsAsync($"/lockservice/locks/report/{closure}"))!.Value;
         string leaseId = LeaseIds.Of("report", closure);
 
@@ -110,7 +110,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Null(await locks.GetLeaseAsync(leaseId, default));
         Assert.Empty(Assert.Single((await locks.ListAsync("", "", 10, default)).Items).Holders);
         Assert.Equal(0, stat.EphemeralOwner);
-        Assert.Equal(closure, Assert.Single(await _instances.ContendersAsync("report")));
+        Assert.Equal(closure, Assert.Single(await _instances.ReadHoldersAndWaitersAsync("report")));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             LeaseGrant second = await TestInstances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)
             );
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
 
             LeaseResourceState state = await locks.GetAsync("report", default);
 
@@ -150,7 +150,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             );
             await Task.WhenAll(names.Select(name => two.GetAsync(name, default)));
 
-            await Task.WhenAll(names.Select(cluster.Observer.IsClosedAsync));
+            await Task.WhenAll(names.Select(cluster.Observer.WaitForLockDelayAsync));
 
             // Both instances try to expire each lease. Give the instance that lost the race time to retry, which must not add a second lock
             // delay.
@@ -172,12 +172,12 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Coordination instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_short, default));
             network.Strike(fault, RequestKind.Multi);
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
             // The instance starts timing the delay when it has reconnected and learned that its write was applied.
             await Eventually.TrueAsync("the instance has reconnected", () => instance.Status.Connected);
             TimeSpan closed = cluster.Now - TimeSpan.FromMilliseconds(20);
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
 
             Assert.False(network.IsFaultWaiting);
             cluster.AssertTook(closed, s_delay);
@@ -190,13 +190,13 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Coordination closing = cluster.Start();
             Coordination staying = cluster.Start(o => o with { SweepInterval = TimeSpan.FromSeconds(1) });
             await TestInstances.GrantedAsync(closing.Locks.AcquireAsync("report", s_short, default));
-            await cluster.Observer.IsClosedAsync("report");
+            await cluster.Observer.WaitForLockDelayAsync("report");
 
             await closing.DisposeAsync();
 
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
             await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("report", s_try, default));
         });
 
-    private Task IsClosedAsync(string name) => _instances.Observer.IsClosedAsync(name);
+    private Task WaitForLockDelayAsync(string name) => _instances.Observer.WaitForLockDelayAsync(name);
 }

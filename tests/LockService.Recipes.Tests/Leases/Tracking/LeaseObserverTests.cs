@@ -64,7 +64,7 @@ public sealed class LeaseObserverTests
             LockRecipe waiting = cluster.Start().Locks;
             TimeSpan came = cluster.Now;
             Task<AcquireResult> writer = waiting.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
-            await cluster.Observer.QueueIsAsync("report", 11);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 11);
             await granting.DisposeAsync();
 
             await TestInstances.GrantedAsync(writer);

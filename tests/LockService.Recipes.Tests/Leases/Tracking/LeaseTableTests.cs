@@ -37,7 +37,7 @@ public sealed class LeaseTableTests
 
             TimeSpan renewed = cluster.Now;
             Assert.Equal(held.FencingToken, Assert.Single((await instance.Locks.GetAsync("report", default)).Holders).FencingToken);
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
             cluster.AssertTook(renewed, ttl);
         });
 
@@ -135,6 +135,6 @@ public sealed class LeaseTableTests
             Assert.NotNull(await instance.Locks.RenewAsync("a", renewed.LeaseId, null, default));
 
             await cluster.PassAsync(5 * s_second);
-            Assert.Empty(await cluster.Observer.ContendersAsync("abandoned"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("abandoned"));
         });
 }

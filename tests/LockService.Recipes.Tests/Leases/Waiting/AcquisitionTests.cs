@@ -46,7 +46,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         long sent = TimeProvider.System.GetTimestamp();
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
         long waits = TimeProvider.System.GetTimestamp();
-        await _instances.QueueIsAsync("report", 2);
+        await _instances.WaitForHoldersAndWaitersAsync("report", 2);
         TimeSpan waitedAtLeast = TimeProvider.System.GetElapsedTime(waits);
 
         await locks.ReleaseAsync("report", held.LeaseId);
@@ -108,7 +108,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             );
             await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(4) }, default);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
             // ZooKeeper replies in order, so once this read returns, the instance has also received the reply to the write that queued the
             // waiter.
             await instance.Locks.GetAsync("report", default);
@@ -141,7 +141,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             Assert.False(releasing.IsCompleted);
             Assert.True(await releasing);
-            await cluster.Observer.QueueIsAsync("report", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
         });
 
     [Fact]
@@ -153,15 +153,15 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
             network.Refuse(s_stall);
             network.Cut();
 
             await hangUp.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-            Assert.Equal(2, (await cluster.Observer.ContendersAsync("report")).Count);
+            Assert.Equal(2, (await cluster.Observer.ReadHoldersAndWaitersAsync("report")).Count);
 
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Fact]
@@ -174,12 +174,12 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             using var hangUp = new CancellationTokenSource();
             network.StallAtNext(RequestKind.Multi, s_stall);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
-            await cluster.Observer.QueueIsAsync("report", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 2);
 
             await hangUp.CancelAsync();
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Theory]
@@ -202,7 +202,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
             Assert.Equal("bob", Assert.Single((await healthy.Locks.GetAsync("a", default)).Holders).Owner);
-            await cluster.Observer.QueueIsAsync("a", 0);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("a", 0);
         });
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             VirtualNetwork network = cluster.NewNetwork();
             (Coordination slow, Coordination other) = (await StartSlowAsync(cluster, network), cluster.Start());
             Task<AcquireResult> asking = slow.Locks.AcquireAsync("l", s_tenMinuteTry, default);
-            await cluster.Observer.QueueIsAsync("l", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 1);
 
             network.Stall(1.2 * s_second, ProxyDirections.ToClient);
             await other.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin" });

@@ -47,7 +47,7 @@ public sealed class DeletionWatcherTests
             await cluster.PassAsync(TimeSpan.FromSeconds(2));
 
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_wait, default);
-            await cluster.Observer.QueueIsAsync("l", 2);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 2);
             await other.Locks.ReleaseAsync("l", held.LeaseId);
 
             await TestInstances.GrantedAsync(waiting);

@@ -130,7 +130,7 @@ public sealed class KeyedWaiterTests
             await second.Locks.ReleaseAsync("a", held.LeaseId);
             await cluster.PassAsync(30 * s_second);
 
-            Assert.Empty(await cluster.Observer.ContendersAsync("a"));
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("a"));
             Assert.True(waiting.IsCompleted);
             await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
         });

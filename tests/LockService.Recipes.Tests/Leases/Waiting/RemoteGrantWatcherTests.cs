@@ -26,7 +26,7 @@ public sealed class RemoteGrantWatcherTests
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             using var leaving = new CancellationTokenSource();
             Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
-            await cluster.Observer.QueueIsAsync("report", 51);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 51);
             int before = network.Requests;
 
             await other.ReleaseAsync("report", held.LeaseId);
@@ -35,7 +35,7 @@ public sealed class RemoteGrantWatcherTests
             // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
             Assert.InRange(network.Requests - before, 1, 12);
             await leaving.CancelAsync();
-            await cluster.Observer.QueueIsAsync("report", 1);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 1);
         });
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class CancelledRequestTests
             {
                 "increment" => (await instance.Counters.GetAsync("x", default))!.Value,
                 "enqueue" => (await instance.Queues.GetAsync("x", default))!.Ready,
-                _ => (await cluster.Observer.ContendersAsync("x")).Count,
+                _ => (await cluster.Observer.ReadHoldersAndWaitersAsync("x")).Count,
             };
             Assert.Equal(2, applied);
 
