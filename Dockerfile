@@ -37,12 +37,12 @@ COPY --from=build /app ./
 # that its state will be lost when the container is replaced.
 COPY --from=build --chown=$APP_UID:$APP_UID /state/ /
 
-# The container listens on all interfaces, so it does not start until two things are configured:
+# The base image sets ASPNETCORE_HTTP_PORTS=8080, so the service listens on all interfaces, over IPv4 and IPv6. It therefore does not start
+# until two things are configured:
 # - The store: LockService__ZooKeeper=HOST:PORT,... or, for a single instance, LockService__Store=embedded with a volume at /data.
 # - Authentication: LockService__KeyFile=/keys/principals.json with a volume at /keys (see docs/operations/security.md). On a trusted network you can
 #   set LockService__Anonymous=true instead, with the host names that clients use in LockService__AllowedHosts.
-ENV ASPNETCORE_URLS=http://0.0.0.0:8080 \
-    DOTNET_EnableDiagnostics=0 \
+ENV DOTNET_EnableDiagnostics=0 \
     LockService__LogFormat=json \
     LockService__Store=zookeeper \
     LockService__DataDirectory=/data

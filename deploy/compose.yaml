@@ -11,8 +11,8 @@ x-logging: &logging
   options: { max-size: 50m, max-file: "5" }
 
 x-zookeeper: &zookeeper
-  # Versions before 3.9.4 can lose acknowledged writes. See docs/operations/zookeeper.md.
-  image: zookeeper:3.9.4
+  # Earlier versions can lose acknowledged writes, or have a flaw in TLS. See docs/operations/zookeeper.md.
+  image: zookeeper:3.9.5
   restart: unless-stopped
   logging: *logging
   stop_grace_period: 20s

@@ -1,5 +1,5 @@
 # Prometheus alerting rules for one installation, usable with or without this chart. See docs/operations/monitoring.md.
-# Every selector must begin with the job, which the chart replaces with the namespace and name of its release. Otherwise the metrics of
+# Every selector must begin with the job, which the chart replaces with the namespace and name of its Service. Otherwise the metrics of
 # another service or installation could fire or silence an alert.
 #
 # No alert may begin after its cause is over. A rate stays high for its whole window, so it would outlast a "for" delay. A rule on a counter

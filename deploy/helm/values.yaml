@@ -5,6 +5,11 @@ image:
   tag: ""
 imagePullSecrets: []
 
+# Objects are named RELEASE-lockservice, or RELEASE if that contains "lockservice". nameOverride replaces "lockservice", and
+# fullnameOverride the whole name. Do not change them after the installation: ZooKeeper would start on new, empty volumes.
+nameOverride: ""
+fullnameOverride: ""
+
 replicas: 2
 resources:
   # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/scaling.md#cpu.
@@ -57,8 +62,8 @@ prometheusRule:
 
 # A three-server ensemble, which needs three nodes. It is not deployed if settings.ZooKeeper points to your own ensemble.
 zookeeper:
-  # Versions before 3.9.4 can lose acknowledged writes. See docs/operations/zookeeper.md.
-  image: zookeeper:3.9.4
+  # Earlier versions can lose acknowledged writes, or have a flaw in TLS. See docs/operations/zookeeper.md.
+  image: zookeeper:3.9.5
   # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md). The pod's memory limit is twice this value.
   heapMegabytes: 1024
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in

@@ -1,9 +1,46 @@
+{{- define "lockservice.name" -}}
+{{ .Values.nameOverride | default .Chart.Name | trunc 63 | trimSuffix "-" }}
+{{- end }}
+
+{{/* RELEASE-CHART, or only RELEASE if that contains the chart's name. A Service's name is limited to 63 characters. */}}
+{{- define "lockservice.fullname" -}}
+{{- $name := include "lockservice.name" . -}}
+{{- $default := contains $name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $name) -}}
+{{ .Values.fullnameOverride | default $default | trunc 63 | trimSuffix "-" }}
+{{- end }}
+
+{{/* A StatefulSet cannot create pods if its name has more than 52 characters. The volumes are named after it, so never change this rule. */}}
+{{- define "lockservice.zookeeperFullname" -}}
+{{ include "lockservice.fullname" . | trunc 42 | trimSuffix "-" }}-zookeeper
+{{- end }}
+
+{{- define "lockservice.releaseLabels" -}}
+app.kubernetes.io/name: {{ include "lockservice.name" . | quote }}, app.kubernetes.io/instance: {{ quote .Release.Name }}
+{{- end }}
+
+{{- define "lockservice.selectorLabels" -}}
+{ {{ include "lockservice.releaseLabels" . }}, app.kubernetes.io/component: server }
+{{- end }}
+
+{{- define "lockservice.zookeeperSelectorLabels" -}}
+{ {{ include "lockservice.releaseLabels" . }}, app.kubernetes.io/component: zookeeper }
+{{- end }}
+
+{{/* These change with an upgrade, so they must not be in a selector, which is immutable. */}}
+{{- define "lockservice.chartLabels" -}}
+app.kubernetes.io/version: {{ quote .Chart.AppVersion }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
+{{- end }}
+
 {{- define "lockservice.labels" -}}
-{ app.kubernetes.io/name: lockservice, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{ include "lockservice.selectorLabels" . | fromYaml | toYaml }}
+{{ include "lockservice.chartLabels" . }}
 {{- end }}
 
 {{- define "lockservice.zookeeperLabels" -}}
-{ app.kubernetes.io/name: zookeeper, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{ include "lockservice.zookeeperSelectorLabels" . | fromYaml | toYaml }}
+{{ include "lockservice.chartLabels" . }}
 {{- end }}
 
 {{- define "lockservice.scheme" -}}
@@ -37,10 +74,11 @@ haproxy.org/server-ssl: {{ not (empty .Values.secrets.tls) | quote }}
 
 {{/* Settings derived from other values. Entries in .Values.settings override them. */}}
 {{- define "lockservice.settings" -}}
-{{- $name := .Release.Name -}}
+{{- $name := include "lockservice.fullname" . -}}
+{{- $zookeeper := include "lockservice.zookeeperFullname" . -}}
 Store: zookeeper
 {{- if not .Values.settings.ZooKeeper }}
-ZooKeeper: {{ range until 3 }}{{ if . }},{{ end }}{{ $name }}-zookeeper-{{ . }}.{{ $name }}-zookeeper:2181{{ end }}
+ZooKeeper: {{ range until 3 }}{{ if . }},{{ end }}{{ $zookeeper }}-{{ . }}.{{ $zookeeper }}:2181{{ end }}
 ZooKeeperMegabytes: {{ .Values.zookeeper.heapMegabytes }}
 {{- end }}
 {{- if .Values.secrets.principals }}

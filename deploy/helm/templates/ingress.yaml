@@ -3,8 +3,9 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ include "lockservice.labels" $ }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- include "lockservice.labels" . | nindent 4 }}
   annotations:
     {{- mergeOverwrite (include "lockservice.ingressAnnotations" . | fromYaml) .Values.ingress.annotations | toYaml | nindent 4 }}
 spec:
@@ -20,5 +21,5 @@ spec:
           - path: {{ .Values.settings.PathBase | default "/" | quote }}
             pathType: Prefix
             backend:
-              service: { name: {{ .Release.Name }}, port: { name: api } }
+              service: { name: {{ include "lockservice.fullname" . }}, port: { name: api } }
 {{- end }}

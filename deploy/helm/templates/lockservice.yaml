@@ -2,18 +2,20 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ include "lockservice.labels" $ }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- include "lockservice.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
   selector:
-    matchLabels: {{ include "lockservice.labels" $ }}
+    matchLabels: {{ include "lockservice.selectorLabels" $ }}
   strategy:
     # Start a new pod before stopping an old one.
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   template:
     metadata:
-      labels: {{ include "lockservice.labels" $ }}
+      labels:
+        {{- include "lockservice.labels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -33,7 +35,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{ include "lockservice.labels" $ }}
+                  matchLabels: {{ include "lockservice.selectorLabels" $ }}
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - maxSkew: 1
@@ -42,18 +44,19 @@ spec:
           # Spread each revision separately. Counting the old pods during an update could put all new pods on one node.
           matchLabelKeys: [pod-template-hash]
           labelSelector:
-            matchLabels: {{ include "lockservice.labels" $ }}
+            matchLabels: {{ include "lockservice.selectorLabels" $ }}
         {{- end }}
       containers:
         - name: lockservice
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           env:
             {{- range $name, $value := mergeOverwrite (include "lockservice.settings" . | fromYaml) .Values.settings }}
+            {{- if kindIs "slice" $value }}{{ $value = join "," $value }}{{ end }}
             {{- /* toJson keeps Helm from formatting 1000000 as 1e+06. */}}
             - { name: LockService__{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
             {{- if .Values.secrets.tls }}
-            - { name: ASPNETCORE_URLS, value: "https://0.0.0.0:8080" }
+            - { name: ASPNETCORE_URLS, value: "https://*:8080" }
             - { name: Kestrel__Certificates__Default__Path, value: /secrets/tls/tls.crt }
             - { name: Kestrel__Certificates__Default__KeyPath, value: /secrets/tls/tls.key }
             {{- end }}
@@ -105,31 +108,36 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ include "lockservice.labels" $ }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- include "lockservice.labels" . | nindent 4 }}
 spec:
-  selector: {{ include "lockservice.labels" $ }}
+  selector: {{ include "lockservice.selectorLabels" $ }}
   ports:
     - { name: api, port: 8080, targetPort: api }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- include "lockservice.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{ include "lockservice.labels" $ }}
+    matchLabels: {{ include "lockservice.selectorLabels" $ }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 # Allows traffic from this namespace and from namespaces labeled lockservice-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- include "lockservice.labels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{ include "lockservice.labels" $ }}
+    matchLabels: {{ include "lockservice.selectorLabels" $ }}
   policyTypes: [Ingress]
   ingress:
     - from:

@@ -2,12 +2,13 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ toJson .Values.serviceMonitor.labels }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- mergeOverwrite (include "lockservice.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
 spec:
   # Without jobLabel, the job is named after the Service, as the alerts expect.
   selector:
-    matchLabels: {{ include "lockservice.labels" . }}
+    matchLabels: {{ include "lockservice.selectorLabels" . }}
   endpoints:
     - {{ merge (dict "port" "api" "scheme" (include "lockservice.scheme" .)) .Values.serviceMonitor.endpoint | toJson }}
 {{- if not .Values.settings.ZooKeeper }}
@@ -16,11 +17,12 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}-zookeeper
-  labels: {{ toJson .Values.serviceMonitor.labels }}
+  name: {{ include "lockservice.zookeeperFullname" . }}
+  labels:
+    {{- mergeOverwrite (include "lockservice.zookeeperLabels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
 spec:
   selector:
-    matchLabels: {{ include "lockservice.zookeeperLabels" . }}
+    matchLabels: {{ include "lockservice.zookeeperSelectorLabels" . }}
   endpoints:
     - { port: metrics }
 {{- end }}
@@ -30,12 +32,16 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ toJson .Values.prometheusRule.labels }}
+  name: {{ include "lockservice.fullname" . }}
+  labels:
+    {{- mergeOverwrite (include "lockservice.labels" . | fromYaml) .Values.prometheusRule.labels | toYaml | nindent 4 }}
 spec:
-  {{- $selector := printf `{namespace="%s", job="%s` .Release.Namespace .Release.Name }}
-  {{- $rules := .Files.Get "alerts.yaml" | replace `{job="lockservice` $selector }}
-  {{- $volumes := printf `{namespace="%s", persistentvolumeclaim=~"data-%s` .Release.Namespace .Release.Name }}
-  {{- $rules = $rules | replace `{persistentvolumeclaim=~"data-lockservice` $volumes }}
+  {{- $rules := .Files.Get "alerts.yaml" }}
+  {{- $scope := printf `{namespace="%s", ` .Release.Namespace }}
+  {{- $zookeeper := include "lockservice.zookeeperFullname" . }}
+  {{- $rules = $rules | replace `{job="lockservice-zookeeper` (print $scope `job="` $zookeeper) }}
+  {{- $rules = $rules | replace `{job="lockservice` (print $scope `job="` (include "lockservice.fullname" .)) }}
+  {{- $volumes := print $scope `persistentvolumeclaim=~"data-` $zookeeper }}
+  {{- $rules = $rules | replace `{persistentvolumeclaim=~"data-lockservice-zookeeper` $volumes }}
   {{- $rules | replace "docs/operations/troubleshooting.md" .Values.prometheusRule.runbookUrl | nindent 2 }}
 {{- end }}

@@ -1,22 +1,24 @@
 {{- if not .Values.settings.ZooKeeper }}
-{{- $name := printf "%s-zookeeper" .Release.Name }}
+{{- $name := include "lockservice.zookeeperFullname" . }}
 {{- $heap := int .Values.zookeeper.heapMegabytes }}
 # Three ZooKeeper servers on different nodes, each with its own volume. The ensemble tolerates the failure of one server.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{ include "lockservice.zookeeperLabels" $ }}
+  labels:
+    {{- include "lockservice.zookeeperLabels" . | nindent 4 }}
 spec:
   serviceName: {{ $name }}
   replicas: 3
   # No server becomes ready without a quorum, so starting the pods in order would deadlock.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+    matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
   template:
     metadata:
-      labels: {{ include "lockservice.zookeeperLabels" $ }}
+      # Without the chart's version, so that an upgrade of the service does not restart ZooKeeper.
+      labels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
     spec:
       automountServiceAccountToken: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
@@ -39,13 +41,13 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+                matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+            matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
       containers:
         - name: zookeeper
           image: {{ quote .Values.zookeeper.image }}
@@ -124,12 +126,13 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{ include "lockservice.zookeeperLabels" $ }}
+  labels:
+    {{- include "lockservice.zookeeperLabels" . | nindent 4 }}
 spec:
   clusterIP: None
   # The servers must resolve each other before they can become ready.
   publishNotReadyAddresses: true
-  selector: {{ include "lockservice.zookeeperLabels" $ }}
+  selector: {{ include "lockservice.zookeeperSelectorLabels" $ }}
   ports:
     - { name: client, port: 2181 }
     - { name: quorum, port: 2888 }
@@ -140,29 +143,33 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  labels:
+    {{- include "lockservice.zookeeperLabels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+    matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
 ---
 # Direct access to ZooKeeper bypasses the service's permissions, so only the service and the other servers may connect.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
+  labels:
+    {{- include "lockservice.zookeeperLabels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+    matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - podSelector:
-            matchLabels: {{ include "lockservice.labels" $ }}
+            matchLabels: {{ include "lockservice.selectorLabels" $ }}
       ports:
         - { port: client }
     - from:
         - podSelector:
-            matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+            matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
     {{- if .Values.serviceMonitor.enabled }}
     # The metrics contain no znode data, and Prometheus can run in any namespace.
     - ports:

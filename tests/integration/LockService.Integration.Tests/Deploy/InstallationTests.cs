@@ -12,6 +12,9 @@ public sealed class InstallationTests
     public Task Helm_renders_the_chart_and_its_ingress_routes_by_resource() => Shell.RunAsync("chart.sh");
 
     [Fact]
+    public Task Helm_names_and_labels_follow_the_conventions_also_in_a_subchart() => Shell.RunAsync("chart-names.sh");
+
+    [Fact]
     public Task Systemd_accepts_the_unit_and_rates_it_as_hardened() => Shell.RunAsync("unit.sh");
 
     [Fact]

@@ -1,13 +1,15 @@
 chart=$REPOSITORY/deploy/helm
 for values in "$SCRIPTS"/../Values/*.yaml; do
   helm lint --strict --kube-version 1.30.0 "$chart" --values "$values"
-  helm template --kube-version 1.30.0 --namespace shop locks "$chart" --values "$values" > "$(basename "$values")"
+  helm template --kube-version 1.30.0 --namespace shop locks "$chart" --values "$values" --set fullnameOverride=locks > "$(basename "$values")"
 done
 fails_with 'Configure authentication' helm template --kube-version 1.30.0 locks "$chart"
 
 grep -F "image: \"lockservice:$VERSION\"" anonymous.yaml
 grep 'AllowedHosts.*,locks.shop.svc,' anonymous.yaml
 [[ $(grep -c 'scheme: HTTPS' keys-and-tls.yaml) == 3 ]]
+grep -F 'https://*:8080' keys-and-tls.yaml
+grep -F 'ZooKeeper, value: "zk1:2281,zk2:2281,zk3:2281"' own-zookeeper.yaml
 [[ $(sed -n 's/^kind: //p' own-zookeeper.yaml | sort | xargs) == 'Deployment PodDisruptionBudget Service' ]]
 grep 'MaxConnections, value: "1000000"' large.yaml
 grep 'ZooKeeperMegabytes, value: "4096"' large.yaml
