@@ -10,7 +10,7 @@ internal sealed record ServiceCommand(int ExitCode, string Output, string Errors
     /// <param name="arguments">The command and its arguments.</param>
     internal static async Task<ServiceCommand> RunAsync(IEnumerable<string> environment, params IEnumerable<string> arguments)
     {
-        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, ServiceProcess.Executable, .. arguments]);
+        ProcessStartInfo start = ServiceProcess.StartInfo(ServiceProcess.Executable, environment, arguments);
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         string errors = await Eventually.CompletesAsync(

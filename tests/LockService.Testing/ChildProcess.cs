@@ -10,7 +10,7 @@ public static class ChildProcess
     /// <param name="command">As for <c>env</c>: any number of <c>NAME=value</c> items, then the program and its arguments.</param>
     public static ProcessStartInfo StartInfo(params string[] command)
     {
-        string[] variables = [.. command.TakeWhile(item => item.Contains('=', StringComparison.Ordinal))];
+        string[] variables = [.. command.TakeWhile(IsVariable)];
         var start = new ProcessStartInfo(command[variables.Length], command[(variables.Length + 1)..])
         {
             RedirectStandardOutput = true,
@@ -36,4 +36,6 @@ public static class ChildProcess
         await kill.WaitForExitAsync();
         return kill.ExitCode == 0;
     }
+
+    internal static bool IsVariable(string word) => word.Contains('=', StringComparison.Ordinal);
 }

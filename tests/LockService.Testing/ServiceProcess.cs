@@ -14,13 +14,12 @@ public sealed class ServiceProcess : TestService
     private ServiceProcess(string executable, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
     {
         string urls = secure is null ? Address.ToString() : $"{Address};{secure}";
-        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, executable, "--urls", urls, .. settings]);
+        ProcessStartInfo start = StartInfo(executable, environment, ["--urls", urls, .. settings]);
         start.RedirectStandardInput = true;
         start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
         _process = Process.Start(start)!;
         ProcessId = _process.Id;
-        bool isNative = !File.Exists(Path.Combine(Path.GetDirectoryName(executable)!, "LockService.Api.dll"));
-        Exited = WaitForExitAsync(isNative ? StartWatchdog() : null);
+        Exited = WaitForExitAsync(IsNative(executable) ? StartWatchdog() : null);
     }
 
     /// <summary>The executable of the ordinary build, which is copied next to the tests that reference the service.</summary>
@@ -98,6 +97,16 @@ public sealed class ServiceProcess : TestService
         return StartAsync(Executable, zooKeeper, environment, arguments, secure);
     }
 
+    /// <summary>
+    /// Describes a process of the service. The native executable starts as an <see cref="OrdinaryUser"/>. The ordinary build does not,
+    /// because it is not released, and its tests may need nothing but the SDK.
+    /// </summary>
+    /// <param name="executable">The service's executable.</param>
+    /// <param name="environment">Variables as <c>NAME=value</c>, optionally followed by a wrapper command.</param>
+    /// <param name="arguments">Command-line arguments.</param>
+    public static ProcessStartInfo StartInfo(string executable, IEnumerable<string> environment, IEnumerable<string> arguments) =>
+        ChildProcess.StartInfo([.. IsNative(executable) ? OrdinaryUser.Around(environment) : environment, executable, .. arguments]);
+
     /// <summary>Removes variables that the service would misread: the tests' own settings, and the hint that it runs in a container.</summary>
     public static void HideTestVariables(ProcessStartInfo start)
     {
@@ -148,6 +157,9 @@ public sealed class ServiceProcess : TestService
             throw new InvalidOperationException($"The service, process {ProcessId}, has exited.\n{LogTail()}");
         }
     }
+
+    private static bool IsNative(string executable) =>
+        !File.Exists(Path.Combine(Path.GetDirectoryName(executable)!, "LockService.Api.dll"));
 
     /// <summary>
     /// Starts a shell that kills the service when the pipe from the test process closes. A JIT build does that itself, on any operating

@@ -1,4 +1,3 @@
-using System.Globalization;
 using LockService.Api.Connections;
 using LockService.Api.Hosting;
 using LockService.Api.Settings;
@@ -12,11 +11,6 @@ namespace LockService.Api.Commands;
 /// </summary>
 internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 {
-    private const string Limits = "/proc/self/limits";
-
-    /// <summary>The file descriptors reserved for the program's own files, the store and health probes.</summary>
-    private const int OwnFiles = 1024;
-
     /// <summary>How long before its expiry a certificate is reported.</summary>
     internal static readonly TimeSpan RenewalTime = TimeSpan.FromDays(14);
 
@@ -49,7 +43,7 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         CheckAddresses(builder.Configuration, app.Services.GetOptions<AccessOptions>());
         HttpsSetup.FilesIn(builder.Configuration).ToList().ForEach(CheckCertificate);
         await IdentityProviderCheck.RunAsync(app.Services.GetOptions<AccessOptions>(), report);
-        CheckOpenFiles(app.Services.GetOptions<ServerOptions>().MaxConnections);
+        CheckOpenFiles(app.Services.GetRequiredService<ConnectionLimits>());
         if (app.Services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } embedded)
         {
             await CheckEmbeddedAsync(embedded);
@@ -108,18 +102,14 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         }
     }
 
-    private void CheckOpenFiles(long connections)
+    private void CheckOpenFiles(ConnectionLimits limits)
     {
-        long needed = connections + ConnectionAdmission.MinPending + OwnFiles;
-        string? line = File.Exists(Limits)
-            ? File.ReadLines(Limits).FirstOrDefault(entry => entry.StartsWith("Max open files", StringComparison.Ordinal))
-            : null;
-        if (long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], CultureInfo.InvariantCulture, out long limit))
+        if (limits.OpenFiles < int.MaxValue)
         {
             report.Check(
-                limit >= needed,
-                $"The process may open {limit} files, and needs up to {needed}.",
-                "Raise LimitNOFILE or ulimit -n, or lower LockService__MaxConnections."
+                !limits.AreLowered,
+                $"The process may open {limits.OpenFiles} files, and serves up to {limits.MaxConnections} connections.",
+                $"Raise the hard limit on open files to {limits.NeededFiles}, or lower LockService__MaxConnections."
             );
         }
     }

@@ -66,14 +66,14 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     /// <exception cref="ProblemException">Too many connections are in use.</exception>
     internal void Admit()
     {
-        if (!_isAdmitted)
+        if (!_isAdmitted && !admission.TryAdmit(this))
         {
-            _isAdmitted = admission.TryAdmit(this)
-                ? true
-                : throw new ProblemException(
-                    new QuotaExceeded("connections", admission.Limit, admission.Limit, "LockService:MaxConnections")
-                );
+            int limit = admission.Limits.MaxConnections;
+            string? advice = admission.Limits.AreLowered ? "Raise the service's limit on open files first: it caps that setting." : null;
+            throw new ProblemException(new QuotaExceeded("connections", limit, limit, "LockService:MaxConnections", advice));
         }
+
+        _isAdmitted = true;
     }
 
     /// <summary>Closes the connection once its requests in flight have their responses.</summary>

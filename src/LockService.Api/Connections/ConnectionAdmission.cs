@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using LockService.Api.Settings;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -20,21 +21,17 @@ namespace LockService.Api.Connections;
 /// releases.</item>
 /// </list>
 /// </summary>
-/// <param name="limit">The maximum number of connections in use.</param>
+/// <param name="limits">The capacities for connections in use and for pending connections.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="log">Receives a warning, at most once a minute, when pending connections are evicted.</param>
-internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock, ILogger<ConnectionAdmission> log)
+internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeProvider clock, ILogger<ConnectionAdmission> log)
+    : IDisposable
 {
     /// <summary>
     /// The idle timeout. It is longer than that of common clients and gateways, so that they close first and no request races with our
     /// close.
     /// </summary>
     internal static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(130);
-
-    /// <summary>
-    /// The minimum capacity for pending connections. Even at 10,000 new connections per second, each has 100 ms to send its request.
-    /// </summary>
-    internal const int MinPending = 1000;
 
     /// <summary>The maximum capacity for pending connections. It bounds memory, because each can have buffered most of a request.</summary>
     private const int MaxPending = 10_000;
@@ -49,10 +46,27 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
     /// <summary>The number of pending connections per address.</summary>
     private readonly Dictionary<IPAddress, int> _addresses = [];
 
+    /// <summary>A connection holds a permit from <see cref="ArriveAsync"/> until <see cref="ServeAsync"/> has counted it.</summary>
+    private readonly SemaphoreSlim _uncounted = new(ConnectionLimits.MaxUncounted);
+
     private long _inUse;
     private long? _loggedAt;
 
-    internal long Limit => limit;
+    internal ConnectionLimits Limits => limits;
+
+    public void Dispose() => _uncounted.Dispose();
+
+    /// <summary>Logs a warning if the limit on open files is too low for the settings.</summary>
+    internal void WarnIfLowered()
+    {
+        if (limits.AreLowered)
+        {
+            Log.Lowered(log, limits.OpenFiles, limits.MaxConnections, limits.MaxWaiters, limits.NeededFiles);
+        }
+    }
+
+    /// <summary>Announces a connection that is on its way to <see cref="ServeAsync"/>, and waits while too many others are.</summary>
+    internal Task ArriveAsync() => _uncounted.WaitAsync();
 
     /// <summary>Connection middleware that wraps the whole lifetime of a connection, including its TLS handshake.</summary>
     internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -68,6 +82,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
             LogEviction(surplus.Source);
         }
 
+        _uncounted.Release();
         try
         {
             if (await client.BeginAsync())
@@ -77,6 +92,9 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
         finally
         {
+            // The socket stays open until the client has read the last response, and must be counted for that long. Kestrel would wait
+            // for that only after this method has returned.
+            await connection.DisposeAsync();
             Remove(client);
             client.Slot.Close();
         }
@@ -94,7 +112,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
                 return true;
             }
 
-            if (_inUse >= limit)
+            if (_inUse >= limits.MaxConnections)
             {
                 return false;
             }
@@ -137,7 +155,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         {
             _pending.AddLast(client.PendingNode);
             _addresses[client.Source] = _addresses.GetValueOrDefault(client.Source) + 1;
-            if (_pending.Count <= Math.Clamp(limit - _inUse, MinPending, MaxPending))
+            if (_pending.Count <= Math.Clamp(limits.MaxConnections - _inUse, limits.MinPending, MaxPending))
             {
                 return null;
             }
@@ -212,5 +230,14 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
                 + "this warning keeps naming that address and it is not one of your clients, block the address"
         )]
         internal static partial void Full(ILogger log, IPAddress address);
+
+        [LoggerMessage(
+            2,
+            LogLevel.Warning,
+            "The process may open only {OpenFiles} files, so it serves at most {Connections} connections and {Waiters} waiters. Raise the "
+                + "hard limit on open files to {NeededFiles} (LimitNOFILE in systemd, --ulimit nofile in Docker), or lower "
+                + "LockService__MaxConnections"
+        )]
+        internal static partial void Lowered(ILogger log, int openFiles, int connections, int waiters, int neededFiles);
     }
 }

@@ -10,6 +10,7 @@ using LockService.Api.Settings;
 using LockService.Contracts;
 using LockService.Recipes;
 using LockService.Recipes.Preview;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -210,16 +211,16 @@ internal static class ServiceDefaults
                         Bind(address, onlyLoopback: access.Value is { IsOn: false, Anonymous: false });
                 }
             );
+        builder.Services.AddSingleton<ConnectionAdmission>();
+        builder.Services.AddSingleton<SocketTransportFactory>();
+        // Kestrel prefers the transport that was registered last.
+        builder.Services.AddSingleton<IConnectionListenerFactory, PacedTransport>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            ServerOptions options = kestrel.ApplicationServices.GetOptions<ServerOptions>();
             kestrel.AddServerHeader = false;
             // Kestrel's own connection limit would also reject health probes and renewals.
-            var admission = new ConnectionAdmission(
-                options.MaxConnections,
-                kestrel.ApplicationServices.GetRequiredService<TimeProvider>(),
-                kestrel.ApplicationServices.GetRequiredService<ILogger<ConnectionAdmission>>()
-            );
+            ConnectionAdmission admission = kestrel.ApplicationServices.GetRequiredService<ConnectionAdmission>();
+            admission.WarnIfLowered();
             using var probe = new Socket(SocketType.Stream, ProtocolType.Tcp);
             var deadPeers = new DeadPeerDetection(probe, kestrel.ApplicationServices.GetRequiredService<ILogger<DeadPeerDetection>>());
             var malformed = new MalformedHandshakes(kestrel.ApplicationServices.GetRequiredService<ILogger<MalformedHandshakes>>());

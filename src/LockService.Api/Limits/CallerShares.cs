@@ -17,13 +17,12 @@ namespace LockService.Api.Limits;
 internal sealed class CallerShares(
     RequestDelegate next,
     IOptionsMonitor<QuotaOptions> quotas,
-    IOptions<ServerOptions> server,
+    ConnectionLimits limits,
     IOptions<AccessOptions> access,
     UnreadResponses unread
 )
 {
     private readonly bool _requiresAuthentication = access.Value.IsOn;
-    private readonly ServerOptions _limits = server.Value;
 
     // Each quota has a timer, so it is created on first use.
     private readonly Lazy<CallerQuota> _waiting = new(() => CallerQuota.AtOnce("waiting requests"));
@@ -66,7 +65,7 @@ internal sealed class CallerShares(
 
         Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
         return percent < 100 && endpoint?.GetMetadata<MayWait>() is not null
-            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(_limits.MaxWaiters, percent)))
+            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)))
             : next(context);
     }
 
@@ -89,7 +88,7 @@ internal sealed class CallerShares(
 
             if (percent < 100)
             {
-                connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(_limits.MaxConnections, percent));
+                connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(limits.MaxConnections, percent));
             }
         }
         catch (ProblemException)

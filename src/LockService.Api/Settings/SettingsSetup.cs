@@ -38,6 +38,7 @@ internal static class SettingsSetup
             provider.GetRequiredService<IConfiguration>(),
             args
         ));
+        services.AddSingleton(provider => new ConnectionLimits(provider.GetOptions<ServerOptions>(), OpenFileLimit.Raise()));
 
         // Only the quotas follow configuration changes.
         return services.AddSingleton<IOptionsChangeTokenSource<QuotaOptions>, ConfigurationChangeTokenSource<QuotaOptions>>();
@@ -60,7 +61,7 @@ internal static class SettingsSetup
         CoordinationOptions options = services.GetOptions<StoreOptions>().ToCoordinationOptions();
         options = services.GetOptions<ZooKeeperSecurityOptions>().ApplyTo(options);
         options = services.GetRequiredService<IOptionsMonitor<QuotaOptions>>().CurrentValue.ApplyTo(options);
-        return options with { MaxWaiters = services.GetOptions<ServerOptions>().MaxWaiters };
+        return options with { MaxWaiters = services.GetRequiredService<ConnectionLimits>().MaxWaiters };
     }
 
     private static void AddBoundOptions<[DynamicallyAccessedMembers(SettingsBinder.Members)] T>(this IServiceCollection services)

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using LockService.Api.Connections;
+using LockService.Api.Settings;
 using LockService.Testing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -93,7 +94,7 @@ public sealed class ConnectionAdmissionTests
     [Fact]
     public async Task Connection_that_never_sends_a_request_is_closed()
     {
-        var admission = new ConnectionAdmission(limit: 10, TimeProvider.System, NullLogger<ConnectionAdmission>.Instance);
+        using ConnectionAdmission admission = NewAdmission();
         var silent = new SilentConnection("192.0.2.1");
         Task served = admission.ServeAsync(silent, _ => Task.CompletedTask);
 
@@ -140,7 +141,7 @@ public sealed class ConnectionAdmissionTests
     [Fact]
     public async Task Address_with_the_most_pending_connections_is_evicted_first()
     {
-        var admission = new ConnectionAdmission(limit: 10, TimeProvider.System, NullLogger<ConnectionAdmission>.Instance);
+        using ConnectionAdmission admission = NewAdmission();
         var few = new SilentConnection("192.0.2.1");
         var first = new SilentConnection("::ffff:192.0.2.2");
         SilentConnection[] all = [few, first, .. Enumerable.Range(0, 999).Select(_ => new SilentConnection("192.0.2.2"))];
@@ -152,6 +153,30 @@ public sealed class ConnectionAdmissionTests
         Array.ForEach(all, connection => connection.End());
         await Task.WhenAll(served);
     }
+
+    [Fact]
+    public async Task Connection_counts_until_its_socket_has_closed()
+    {
+        using ConnectionAdmission admission = NewAdmission();
+        var responseRead = new TaskCompletionSource();
+        var closing = new SilentConnection("192.0.2.1") { Closed = responseRead.Task };
+        closing.End();
+        SilentConnection[] all = [closing, .. Enumerable.Range(0, 1000).Select(_ => new SilentConnection("192.0.2.1"))];
+
+        Task[] served = [.. all.Select(connection => admission.ServeAsync(connection, _ => Task.CompletedTask))];
+
+        Assert.True(closing.Aborted.Task.IsCompleted);
+        responseRead.SetResult();
+        Array.ForEach(all, connection => connection.End());
+        await Task.WhenAll(served);
+    }
+
+    private static ConnectionAdmission NewAdmission() =>
+        new(
+            new ConnectionLimits(new ServerOptions { MaxConnections = 10 }, int.MaxValue),
+            TimeProvider.System,
+            NullLogger<ConnectionAdmission>.Instance
+        );
 
     private static async Task EndAsync(TcpClient client)
     {
@@ -182,6 +207,14 @@ public sealed class ConnectionAdmissionTests
         public PipeWriter Output => _pipe.Writer;
 
         internal TaskCompletionSource Aborted { get; } = new();
+
+        internal Task Closed { get; init; } = Task.CompletedTask;
+
+        public override async ValueTask DisposeAsync()
+        {
+            await Closed;
+            await base.DisposeAsync();
+        }
 
         public override void Abort(ConnectionAbortedException abortReason) => Aborted.TrySetResult();
 

@@ -1,0 +1,57 @@
+namespace LockService.Api.Settings;
+
+/// <summary>The limits on connections and waiters that are in effect: the settings, lowered to fit the limit on open files.</summary>
+/// <remarks>
+/// A process without a free file descriptor cannot accept a holder's renewal, reconnect to ZooKeeper or reload its key file. So clients
+/// must reach these limits first.
+/// </remarks>
+internal sealed class ConnectionLimits
+{
+    /// <summary>The maximum number of sockets that have been accepted, but do not count as pending or in use yet.</summary>
+    internal const int MaxUncounted = 64;
+
+    /// <summary>Even at 10,000 new connections per second, each has 100 ms to send its request.</summary>
+    private const int DefaultMinPending = 1000;
+
+    /// <summary>
+    /// The file descriptors that clients never get. About 30 are needed for ZooKeeper or the embedded store, logs, key files and telemetry.
+    /// A build that is not native also keeps its assemblies open, with about 300 descriptors.
+    /// </summary>
+    private const int OwnFiles = 360;
+
+    /// <summary>The sockets that clients get even if the limit on open files is below the reserve.</summary>
+    private const int MinSockets = 64;
+
+    /// <param name="options">The settings.</param>
+    /// <param name="openFiles">The number of files that the process may open.</param>
+    internal ConnectionLimits(ServerOptions options, int openFiles)
+    {
+        OpenFiles = openFiles;
+        NeededFiles = options.MaxConnections + DefaultMinPending + MaxUncounted + OwnFiles;
+        int sockets = Math.Max(MinSockets, openFiles - MaxUncounted - OwnFiles);
+        MaxConnections = Math.Min(options.MaxConnections, sockets - Math.Min(DefaultMinPending, sockets / 4));
+        MinPending = Math.Min(DefaultMinPending, sockets - MaxConnections);
+        AreLowered = MaxConnections < options.MaxConnections;
+
+        // With few connections, waiters would easily take them all. Leave a quarter for the calls that do not wait.
+        MaxWaiters = AreLowered ? Math.Min(options.MaxWaiters, MaxConnections * 3 / 4) : options.MaxWaiters;
+    }
+
+    /// <summary>The number of files that the process may open.</summary>
+    internal int OpenFiles { get; }
+
+    /// <summary>The limit on open files at which nothing has to be lowered.</summary>
+    internal int NeededFiles { get; }
+
+    /// <summary>Whether <see cref="MaxConnections"/> is below its setting.</summary>
+    internal bool AreLowered { get; }
+
+    /// <summary>The effective value of <see cref="ServerOptions.MaxConnections"/>.</summary>
+    internal int MaxConnections { get; }
+
+    /// <summary>The effective value of <see cref="ServerOptions.MaxWaiters"/>.</summary>
+    internal int MaxWaiters { get; }
+
+    /// <summary>The connections that are accepted beyond <see cref="MaxConnections"/>, for probes, renewals and releases.</summary>
+    internal int MinPending { get; }
+}
