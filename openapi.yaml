@@ -294,7 +294,7 @@ paths:
       tags:
         - Queues
       summary: Dequeue messages
-      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position after the queue''s backoff. It is then delivered alone, in case it crashed its consumer. The response also has fewer than `max` messages if their bodies exceed 4 MiB.'
+      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue''s backoff. Retries alternate with first deliveries. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone because it may have crashed its consumers.'
       operationId: dequeueMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -1296,7 +1296,7 @@ paths:
       tags:
         - Queues
       summary: Return messages to the queue (nack)
-      description: 'By default the delivery has `failed`: each message returns to its original queue position after `delayMs` or the queue''s backoff, or becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.'
+      description: 'By default the delivery has `failed`: each message is retried after `delayMs` or the queue''s backoff, or becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.'
       operationId: nackMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -1547,7 +1547,7 @@ paths:
       tags:
         - Queues
       summary: List messages
-      description: 'Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A page ends early once its bodies exceed 4 MiB. Lease ids are never included.'
+      description: 'Returns the messages in one state, by priority and age, without leasing them (a peek). To get the next page, pass `next` as `after`. A page ends early once its bodies exceed 4 MiB. Lease ids are never included.'
       operationId: listMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -6649,7 +6649,7 @@ components:
             - 'null'
             - string
           description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
-      description: 'A page of a queue''s messages, in delivery order.'
+      description: 'A page of a queue''s messages, by priority and age.'
     QueueReply:
       required:
         - deadLettered

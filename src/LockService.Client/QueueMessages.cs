@@ -13,7 +13,7 @@ public class QueueMessages
 
     internal QueueMessages(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Lists the messages in one state, in delivery order.</summary>
+    /// <summary>Lists the messages in one state, by priority and age.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="state"><c>ready</c>, <c>delayed</c>, <c>leased</c> or <c>dead</c>.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>

@@ -40,7 +40,7 @@ internal static class MessageEndpoints
 
     /// <summary>List messages</summary>
     /// <remarks>
-    /// Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A
+    /// Returns the messages in one state, by priority and age, without leasing them (a peek). To get the next page, pass `next` as `after`. A
     /// page ends early once its bodies exceed 4 MiB. Lease ids are never included.
     /// </remarks>
     private static async Task<Results<Ok<QueueMessagesReply>, ResourceNotFound>> ListAsync(

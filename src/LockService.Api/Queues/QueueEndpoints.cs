@@ -193,9 +193,9 @@ internal static class QueueEndpoints
     /// <remarks>
     /// Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and
     /// then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it.
-    /// A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position after the
-    /// queue's backoff. It is then delivered alone, in case it crashed its consumer. The response also has fewer than `max` messages if
-    /// their bodies exceed 4 MiB.
+    /// A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue's backoff. Retries alternate
+    /// with first deliveries. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone
+    /// because it may have crashed its consumers.
     /// </remarks>
     private static async Task<Ok<DequeueReply>> DequeueAsync(
         Command<DequeueRequest> command,
@@ -241,7 +241,7 @@ internal static class QueueEndpoints
 
     /// <summary>Return messages to the queue (nack)</summary>
     /// <remarks>
-    /// By default the delivery has `failed`: each message returns to its original queue position after `delayMs` or the queue's backoff, or
+    /// By default the delivery has `failed`: each message is retried after `delayMs` or the queue's backoff, or
     /// becomes a dead letter if it has reached `maxDeliveries`. Set `outcome` to `released` for messages that you have not tried, or to
     /// `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.
     /// </remarks>

@@ -78,7 +78,7 @@ public sealed record QueueSettingsReply(
     [property: Required] long DeduplicationWindowMs
 );
 
-/// <summary>A page of a queue's messages, in delivery order.</summary>
+/// <summary>A page of a queue's messages, by priority and age.</summary>
 /// <param name="Items">The messages.</param>
 /// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
 public sealed record QueueMessagesReply(

@@ -24,7 +24,7 @@ internal sealed class QueueMessages(
     IdempotentRequests idempotency
 )
 {
-    /// <summary>Lists messages in delivery order.</summary>
+    /// <summary>Lists messages by priority and age.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="state">The state of the messages to list.</param>
     /// <param name="after">The id of the message after which the page starts; empty for the first page.</param>

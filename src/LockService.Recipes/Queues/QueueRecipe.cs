@@ -28,7 +28,7 @@ namespace LockService.Recipes.Queues;
 ///     returns                                    written whenever a message becomes ready again, to trigger watches
 ///     messages/&lt;segment&gt;/&lt;message&gt;               the immutable body
 ///     deliveries/&lt;segment&gt;/&lt;message&gt;             the state of a message that has ever been leased or delayed
-///     &lt;state&gt;/&lt;segment&gt;/&lt;message&gt;                a marker for each delivery: leased, returned, delayed, retrying or dead
+///     &lt;state&gt;/&lt;segment&gt;/&lt;message&gt;                a marker for each delivery, such as leased or dead (see QueueFolder)
 ///     groups/&lt;shard&gt;/&lt;group&gt;                     exists while a message blocks its group
 ///     keys/&lt;shard&gt;/&lt;digest&gt;                      a deduplication key
 /// </code>
@@ -172,7 +172,7 @@ internal sealed class QueueRecipe(
         consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
 
     /// <summary>
-    /// Returns leased messages to their original queue positions. A message that is rejected, or fails its last delivery, becomes a dead
+    /// Returns leased messages to the queue. A message that is rejected, or fails its last delivery, becomes a dead
     /// letter.
     /// </summary>
     /// <param name="name">The queue.</param>

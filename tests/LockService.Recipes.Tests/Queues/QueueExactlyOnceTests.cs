@@ -230,7 +230,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
                 break;
             case Change.KeyedMove:
                 Assert.Equal(["0-1", "9-0"], (await instance.Queue.PathsAsync(QueueFolder.Messages)).Select(path => path[^3..]).Order());
-                Assert.Equal(["0-1", "9-0"], (await instance.Queue.PathsAsync(QueueFolder.Returned)).Select(path => path[^3..]).Order());
+                Assert.Equal(["0-1", "9-0"], (await instance.Queue.PathsAsync(QueueFolder.Retryable)).Select(path => path[^3..]).Order());
                 break;
             case Change.KeyedMessageRemoval:
                 Assert.EndsWith("0-1", Assert.Single(await instance.Queue.PathsAsync(QueueFolder.Messages)), StringComparison.Ordinal);
@@ -274,7 +274,9 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
             Assert.Equal(state == DeliveryState.Leased ? 2 * s_lease.TotalMilliseconds : 0, record.LeaseMs);
         }
 
-        Assert.Equal(state == DeliveryState.Returned ? 2 : 0, await instance.Queue.CountAsync(QueueFolder.Returned));
+        // A redrive resets the count, and its messages are not retries.
+        QueueFolder ready = deliveryCount == 0 ? QueueFolder.Returned : QueueFolder.Retryable;
+        Assert.Equal(state == DeliveryState.Returned ? 2 : 0, await instance.Queue.CountAsync(ready));
         Assert.Equal(state == DeliveryState.Dead ? 2 : 0, await instance.Queue.CountAsync(QueueFolder.Dead));
         Assert.Equal(state == DeliveryState.Returned ? 1 : 0, (await instance.Direct.ExistsAsync(tree.Returns))!.Value.Version);
     }

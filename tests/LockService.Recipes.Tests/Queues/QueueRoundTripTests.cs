@@ -17,15 +17,18 @@ public sealed class QueueRoundTripTests
     private const double RoundTripMs = 20;
     private const int Rounds = 21;
 
-    /// <summary>The rounds in which each instance loads the queue, and then has its first conflict.</summary>
-    private const int WarmUpRounds = 4;
+    /// <summary>The rounds in which each instance loads the queue, and opens a second commit pipeline after its first conflicts.</summary>
+    private const int WarmUpRounds = 7;
 
-    /// <summary>A write takes one more round trip if the quotas' reading of the store's usage is older than a second.</summary>
+    /// <summary>
+    /// Each dequeue here conflicts, reloads and writes again. After an idle time it first refreshes its cache. A write takes one more round
+    /// trip if the quotas' reading of the store's usage is older than a second.
+    /// </summary>
     [Theory]
-    [InlineData(true, 5_000, 0, "enqueue 1, dequeue 2, ack 2")]
-    [InlineData(false, 5_000, 0, "enqueue 1, dequeue 2, ack 2")]
-    [InlineData(false, 0, 0, "enqueue 1, dequeue 2, ack 2")]
-    [InlineData(false, 5_000, 4_000, "enqueue 2, dequeue 3, ack 2")]
+    [InlineData(true, 5_000, 0, "enqueue 1, dequeue 3, ack 2")]
+    [InlineData(false, 5_000, 0, "enqueue 1, dequeue 3, ack 2")]
+    [InlineData(false, 0, 0, "enqueue 1, dequeue 3, ack 2")]
+    [InlineData(false, 5_000, 4_000, "enqueue 2, dequeue 5, ack 2")]
     public Task Calls_take_few_round_trips_if_another_instance_wrote_last(bool hasBacklog, int waitMs, int idleMs, string expected) =>
         Scenario.RunAsync(async cluster =>
         {
@@ -55,7 +58,9 @@ public sealed class QueueRoundTripTests
                 .GroupBy(count => count.Call, count => count.RoundTrips)
                 .Select(call => $"{call.Key} {call.Order().ElementAt(Rounds / 2)}");
             Assert.Equal(expected, string.Join(", ", medians));
-            Assert.All(counts.Where(count => count.Call == "dequeue").Skip(WarmUpRounds), count => Assert.InRange(count.RoundTrips, 1, 3));
+            Assert.All(counts.Where(count => count.Call == "dequeue").Skip(WarmUpRounds), count =>
+                Assert.InRange(count.RoundTrips, 1, idleMs == 0 ? 4 : 5)
+            );
 
             async Task<T> MeasureAsync<T>(string name, Func<QueueRecipe, KeyedRequest, Task<T>> call)
             {
@@ -67,7 +72,7 @@ public sealed class QueueRoundTripTests
         });
 
     [Fact]
-    public Task Dequeue_takes_three_round_trips_after_an_unexpected_conflict_and_one_again_when_the_conflicts_stop() =>
+    public Task Dequeue_takes_three_round_trips_after_a_conflict_and_one_again_when_the_conflicts_stop() =>
         Scenario.RunAsync(async cluster =>
         {
             await using Coordination other = cluster.StartWithoutSweeps();
@@ -86,7 +91,7 @@ public sealed class QueueRoundTripTests
                 counts.Add((int)((cluster.Now - began).TotalMilliseconds / RoundTripMs));
             }
 
-            Assert.Equal([3, 2, 1], counts);
+            Assert.Equal([3, 1, 1], counts);
         });
 
     private static NewMessage Numbered(int number) => new(Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)));

@@ -129,7 +129,7 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
         IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, CancellationToken.None);
         if (change == Change.LaterDelivery)
         {
-            await Eventually.TrueAsync("the leases have ended", async () => await instance.Queue.CountAsync(QueueFolder.Returned) == 2);
+            await Eventually.TrueAsync("the leases have ended", async () => await instance.Queue.CountAsync(QueueFolder.Retryable) == 2);
         }
 
         return [.. leased.Select(message => message.LeaseId)];
@@ -208,7 +208,7 @@ public abstract class CommitExactlyOnceTests(ZooKeeperFixture zookeeper, LossRun
     /// </summary>
     private static async Task<int> AvailableAsync(TestInstance instance)
     {
-        IReadOnlyList<string> marked = await instance.Queue.PathsAsync(QueueFolder.Returned);
+        IReadOnlyList<string> marked = await instance.Queue.PathsAsync(QueueFolder.Retryable);
         string?[] texts = await Task.WhenAll((await instance.Queue.PathsAsync(QueueFolder.Deliveries)).Select(instance.TextAsync));
         int returned = texts.Count(text => text!.Contains("\"state\":\"Returned\"", StringComparison.Ordinal));
         Assert.Equal(returned, marked.Count);

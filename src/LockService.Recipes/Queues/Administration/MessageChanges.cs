@@ -54,6 +54,13 @@ internal sealed class MessageChanges(
             }
 
             DeliveryRecord after = await WithDelayAsync(before, delay, cancellationToken);
+
+            // A dead letter that has let its group continue cannot be a retry, because it must queue within its group again.
+            if (after is { State: DeliveryState.Delayed, Deliveries: not null } && (message.Name.Group is null || after.BlocksGroup))
+            {
+                after = after with { IsRetry = true };
+            }
+
             if (priority is { } newPriority && newPriority != message.Name.Priority)
             {
                 return await PlanNewPriorityAsync(queue, tail, message, newPriority, after, record, deadline);

@@ -21,6 +21,12 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// no message can have overtaken the window (<see cref="ReadyWindow.AddOrderChecks"/>), which costs no round trip, or follows a synced read
 /// that began after the request arrived. Checks alone would starve the consumers of a queue with many priority messages or returns.
 /// </para>
+/// <para>The loop reads in these cases, and otherwise leases straight from the window:</para>
+/// <list type="number">
+/// <item>The window is less fresh than the requests need (<see cref="WindowFreshness"/>), or has been reset. It is <em>refreshed</em>.</item>
+/// <item>The window has run out of messages, but the queue has more. The next segment is <em>loaded</em>.</item>
+/// <item>A write conflicted. The cached messages are <em>reloaded</em>, or the window is reset.</item>
+/// </list>
 /// <para>
 /// Threading: the loop runs while there are requests, and owns the window. Other threads add requests, and post updates to
 /// the inbox. Invariant: a request gets an empty result only after a linearizable read that began after it arrived. The loop cannot
@@ -76,11 +82,21 @@ internal sealed class DequeueLoop(
     /// <summary>The timestamp of the last failed order check; null if none has failed.</summary>
     private long? _overtakenAt;
 
-    /// <summary>
-    /// Whether another instance had leased the window's first message when the loop last tried or checked it. That will probably happen
-    /// again, so the loop reloads the window before it writes: two round trips, instead of three with a failed write.
-    /// </summary>
-    private bool _expectsConflict;
+    /// <summary>How fresh the window is for the requests that <see cref="TakeAsync"/> is serving.</summary>
+    private WindowFreshness _freshness;
+
+    /// <summary>What the loop has read since the requests arrived. Each level includes the ones before it.</summary>
+    private enum WindowFreshness
+    {
+        /// <summary>Nothing. That is enough while the watcher reports changes, because the write has order checks.</summary>
+        Cached,
+
+        /// <summary>The tail and the returns znode. Needed if the queue was not being watched, or a watch event may be late.</summary>
+        Refreshed,
+
+        /// <summary>The same, after a sync. Needed for an empty result, and instead of order checks while those keep failing.</summary>
+        Synced,
+    }
 
     /// <summary>Whether no dequeue request is pending.</summary>
     internal bool IsIdle => !Volatile.Read(ref _running);
@@ -164,9 +180,9 @@ internal sealed class DequeueLoop(
             return;
         }
 
-        bool refresh = _mustRefresh;
+        WindowFreshness needed = _mustRefresh ? WindowFreshness.Refreshed : WindowFreshness.Cached;
         _mustRefresh = false;
-        if (await TakeAsync(requests, latest: false, refresh: refresh))
+        if (await TakeAsync(requests, needed))
         {
             return;
         }
@@ -177,7 +193,7 @@ internal sealed class DequeueLoop(
         {
             // These requests have timed out, but the window may be stale. An empty result must be linearizable, so first confirm with a
             // synced read that no message is left for them.
-            if (await TakeAsync(requests, latest: true, refresh: true))
+            if (await TakeAsync(requests, WindowFreshness.Synced))
             {
                 return;
             }
@@ -197,52 +213,53 @@ internal sealed class DequeueLoop(
 
     /// <summary>Finds the first ready messages, assigns them to the requests and leases them. Starts again after a failed write.</summary>
     /// <returns>False if no ready message is left.</returns>
-    private async Task<bool> TakeAsync(List<PendingDequeue> requests, bool latest, bool refresh)
+    private async Task<bool> TakeAsync(List<PendingDequeue> requests, WindowFreshness needed)
     {
-        var search = new Search
-        {
-            Reload = _expectsConflict && !latest,
-            Refresh = refresh,
-            Latest = latest,
-            IsWindowOld = _windowValidUntil.HasPassed(clock),
-        };
-        QuotaClass? quotaClass = null;
+        _freshness = WindowFreshness.Cached;
+        QuotaClass quotaClass = QuotaClass.Backlog;
+        bool isFull = false;
         int conflicts = 0;
         window.CatchUp();
 
         // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
         using Turn turn = turns.Begin(queue.Pointer + ResourceName.Reserved);
         await WaitForTurnAsync(turn);
-        while (await FindReadyAsync(requests, search) is (VersionedTail tail, List<ReadyMessage> ready))
+        while (await FindReadyAsync(requests, needed, retriesFirst: isFull) is (VersionedTail tail, List<ReadyMessage> ready))
         {
-            // A redelivery needs no capacity, and may be the only way to free some. So after a quota has rejected a write, a redelivery
-            // does not share a write with first deliveries.
-            int redeliveries = quotaClass is null ? 0 : ready.FindIndex(message => message.Delivery is null);
-            List<TakenMessage> taken = leaser.Assign(tail.Tree, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
+            // A redelivery needs no capacity, and may be the only way to free some. So in a full store, redeliveries go first,
+            // and do not share a write with first deliveries.
+            int redeliveries = isFull ? ready.FindIndex(message => message.Delivery is null) : 0;
+            List<TakenMessage> taken = leaser.Assign(tail, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
 
             // One write leases all assigned messages. If it commits, their requests are completed.
             taken.ForEach(message => message.Request.SetLeasing(true));
-            LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, turn, search.Synced ? null : window.AddOrderChecks);
+            Action<AtomicWrite>? addOrderChecks = _freshness == WindowFreshness.Synced ? null : window.AddOrderChecks;
+            LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, rejectsOverLimit: isFull, turn, addOrderChecks);
             taken.ForEach(message => message.Request.SetLeasing(false));
             window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
             if (result == LeasingResult.Leased)
             {
                 turn.OnCommitted();
+                taken.ForEach(message => window.OnLeased(message.Ready));
                 bool mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
                 return mayHaveMore;
             }
 
             if (result != LeasingResult.OverLimit)
             {
-                await RecoverAsync(result, search.Synced, ++conflicts, turn);
+                await RecoverAsync(result, ++conflicts, turn);
                 await WaitForTurnAsync(turn);
             }
-            else if (quotaClass is null)
+            else if (!isFull)
             {
                 // The queue may be entitled to a higher quota. A rejection must not rest on cached messages, so read them again too.
-                quotaClass = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync, CancellationToken.None);
+                QuotaClass entitled = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync, CancellationToken.None);
+                isFull = entitled == quotaClass;
+                quotaClass = entitled;
                 window.Reset();
             }
+
+            requests.KeepPending(clock);
         }
 
         return requests.Count == 0;
@@ -262,104 +279,107 @@ internal sealed class DequeueLoop(
 
     /// <summary>Takes the first ready messages out of the window, reading as much of the queue as that needs.</summary>
     /// <returns>Null if no request is pending, or the queue is empty, missing or paused. The watcher then reports any change.</returns>
-    private async Task<(VersionedTail, List<ReadyMessage>)?> FindReadyAsync(List<PendingDequeue> requests, Search search)
+    private async Task<(VersionedTail, List<ReadyMessage>)?> FindReadyAsync(
+        List<PendingDequeue> requests,
+        WindowFreshness needed,
+        bool retriesFirst
+    )
     {
-        while (!search.IsRetry || requests.KeepPending(clock))
+        while (requests.Count > 0 && await RefreshIfNeededAsync(needed))
         {
-            search.IsRetry = true;
-            requests.RemoveAll(request => request.IsCompleted);
-            if (requests.Count == 0 || !await UpdateWindowAsync(search))
-            {
-                return null;
-            }
-
             VersionedTail? tail = CurrentTail();
             if (tail is { Record.IsPaused: true })
             {
                 return null;
             }
 
-            // If a request was cancelled during the read, a write that included it would be withdrawn.
-            bool isCancelled = requests.Exists(request => request.IsCompleted);
-            if (tail is not null && !isCancelled && await TryTakeFromWindowAsync(CountWanted(requests), search) is { } ready)
+            if (tail is not null && await LoadAndTakeAsync(requests, retriesFirst) is { } ready)
             {
-                return ready.Count > 0 ? (tail, ready) : null;
+                bool checksWouldFail = _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime;
+                if (ready.Count == 0 || _freshness == WindowFreshness.Synced || !checksWouldFail)
+                {
+                    return ready.Count > 0 ? (tail, ready) : null;
+                }
+
+                window.PutBack(ready);
+                needed = WindowFreshness.Synced;
             }
+
+            requests.KeepPending(clock);
         }
 
         return null;
     }
 
-    /// <summary>Reloads or refreshes the window if that is needed. Returns false if the queue does not exist.</summary>
-    private async Task<bool> UpdateWindowAsync(Search search)
+    /// <summary>Case 1: refreshes a window that is not fresh enough or was reset. Returns false if the queue does not exist.</summary>
+    private async Task<bool> RefreshIfNeededAsync(WindowFreshness needed)
     {
-        bool exists = true;
-        if (search.Reload && window.CanReload)
+        bool isReset = CurrentTail() is null;
+        if (!isReset && _freshness >= needed)
         {
-            _expectsConflict = !await ReadAsync(window.ReloadAsync);
-        }
-        else if (search.Refresh || CurrentTail() is null)
-        {
-            // The refresh of an empty window always syncs.
-            search.Synced |= search.Latest || window.Tail is null;
-            exists = await ReadAsync((client, token) => window.RefreshAsync(client, search.Latest, token));
+            return true;
         }
 
-        search.Reload = search.Refresh = false;
-        return exists;
+        _freshness = isReset ? WindowFreshness.Synced : needed;
+        return await ReadAsync((client, token) => window.RefreshAsync(client, latest: _freshness == WindowFreshness.Synced, token));
     }
 
-    /// <returns>Null if the caller must try again, because the window was incomplete, too old, or likely to fail its order checks.</returns>
-    private async Task<List<ReadyMessage>?> TryTakeFromWindowAsync(int wanted, Search search)
+    /// <summary>Case 2: loads segments until the window has the messages that the requests want, and takes them.</summary>
+    /// <returns>Null if the window was reset meanwhile.</returns>
+    private async Task<List<ReadyMessage>?> LoadAndTakeAsync(List<PendingDequeue> requests, bool retriesFirst)
     {
-        List<ReadyMessage> ready = window.Take(wanted, out int? toLoad);
-        if (window.Tail is null)
+        while (true)
         {
-            // The next message of a group is not in the window, which has therefore been reset.
-            return null;
-        }
+            // If a request was cancelled during a read, a write that included it would be withdrawn.
+            requests.RemoveAll(request => request.IsCompleted);
+            List<ReadyMessage> ready = window.Take(CountWanted(requests), retriesFirst, out WindowGap? toLoad);
+            if (window.Tail is null)
+            {
+                return null;
+            }
 
-        if (toLoad is { } priority)
-        {
+            if (toLoad is not { } gap)
+            {
+                return ResetIfOld(ready) ? null : ready;
+            }
+
             // Put the messages back before loading the next segment, because a load treats every message outside the window as new.
             window.PutBack(ready);
-            bool isLoaded = await ReadAsync((client, token) => window.LoadAsync(client, priority, token));
-            search.IsRetry = search.Refresh = !isLoaded;
-            return null;
+            if (!await ReadAsync((client, token) => window.LoadAsync(client, gap, token)))
+            {
+                return null;
+            }
         }
-
-        if (search.IsWindowOld && (ready.Count == 0 || ready.Exists(first => first.Name.Number % SegmentName.Size == 0)))
-        {
-            window.Reset();
-            _windowValidUntil = Deadline.After(s_maxWindowAge, clock);
-            search.IsWindowOld = false;
-            return null;
-        }
-
-        if (ready.Count > 0 && !search.Synced && _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime)
-        {
-            window.PutBack(ready);
-            search.Refresh = search.Latest = true;
-            return null;
-        }
-
-        return ready;
     }
 
-    /// <summary>Prepares the window for the next attempt after a failed write.</summary>
-    private async Task RecoverAsync(LeasingResult result, bool isSynced, int conflicts, Turn turn)
+    /// <summary>Applies <see cref="s_maxWindowAge"/>, and returns whether the window was reset.</summary>
+    private bool ResetIfOld(List<ReadyMessage> ready)
+    {
+        bool isCheap = ready.Count == 0 || ready.Exists(message => message.Name.Number % SegmentName.Size == 0);
+        if (!isCheap || !_windowValidUntil.HasPassed(clock))
+        {
+            return false;
+        }
+
+        window.Reset();
+        _windowValidUntil = Deadline.After(s_maxWindowAge, clock);
+        return true;
+    }
+
+    /// <summary>Case 3: prepares the window for the next attempt after a failed write.</summary>
+    private async Task RecoverAsync(LeasingResult result, int conflicts, Turn turn)
     {
         switch (result)
         {
             case LeasingResult.Overtaken:
                 _overtakenAt = clock.GetTimestamp();
                 break;
-            case LeasingResult.Conflict when conflicts == 1 && !isSynced:
+            case LeasingResult.Conflict when conflicts == 1 && _freshness != WindowFreshness.Synced:
                 // Another instance has probably leased the messages, so read only the messages again. Any other cause fails the next write
                 // too. A synced attempt must refresh instead: it could miss a returned message and report a queue as empty that never was.
                 turn.OnConflict();
                 window.CatchUp();
-                _expectsConflict = !await ReadAsync(window.ReloadAsync);
+                await ReadAsync(window.ReloadAsync);
                 break;
             case LeasingResult.Conflict:
                 turn.OnConflict();
@@ -395,15 +415,4 @@ internal sealed class DequeueLoop(
     }
 
     private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) => store.ReadAsync(read, CancellationToken.None);
-
-    /// <summary>What one call of <see cref="TakeAsync"/> has read, and must still read.</summary>
-    private sealed class Search
-    {
-        internal bool Reload; // Read the window's messages again.
-        internal bool Refresh; // Check for new and returned messages.
-        internal bool Latest; // Sync before every refresh.
-        internal bool Synced; // A synced read began after the requests arrived, so the write needs no order checks.
-        internal bool IsWindowOld; // Discard the window once it is empty or reaches a new segment.
-        internal bool IsRetry; // The last step made no progress, so check the requests' deadlines.
-    }
 }

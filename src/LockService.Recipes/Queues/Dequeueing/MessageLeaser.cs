@@ -32,20 +32,29 @@ internal sealed class MessageLeaser(
     internal async Task<QuotaClass> ClassifyAsync(QueueReader reader, CancellationToken cancellationToken)
     {
         SegmentName[] segments = await reader.ListAsync(QueueFolder.Deliveries, cancellationToken);
-        SegmentSizes sizes = await reader.ReadSizesAsync(segments, cancellationToken, QueueFolder.Deliveries, QueueFolder.Returned);
-        int count = segments.Sum(segment => sizes.Of(QueueFolder.Deliveries, segment) - sizes.Of(QueueFolder.Returned, segment));
+        SegmentSizes sizes = await reader.ReadSizesAsync(
+            segments,
+            cancellationToken,
+            QueueFolder.Deliveries,
+            QueueFolder.Returned,
+            QueueFolder.Retryable
+        );
+        int count = segments.Sum(segment =>
+            sizes.Of(QueueFolder.Deliveries, segment) - sizes.Of(QueueFolder.Returned, segment) - sizes.Of(QueueFolder.Retryable, segment)
+        );
         return count > quotas.Limits.BacklogMessages ? QuotaClass.Backlog : QuotaClass.Existing;
     }
 
     /// <summary>
     /// Leases the messages, in a write that also ends this instance's turn if it has one. <paramref name="addOrderChecks"/> is
     /// <see cref="ReadyWindow.AddOrderChecks"/>, or null if the messages are known to be the first.
-    /// <paramref name="quotaClass"/> is the result of <see cref="ClassifyAsync"/>; with null, the lower limit is tried and fails no request.
+    /// If the write exceeds the limit of <paramref name="quotaClass"/>, requests fail only with <paramref name="rejectsOverLimit"/>.
     /// </summary>
     internal async Task<LeasingResult> TryLeaseAsync(
         VersionedTail tail,
         List<TakenMessage> taken,
-        QuotaClass? quotaClass,
+        QuotaClass quotaClass,
+        bool rejectsOverLimit,
         Turn turn,
         Action<AtomicWrite>? addOrderChecks
     )
@@ -61,12 +70,7 @@ internal sealed class MessageLeaser(
         {
             (result, sent) = await deliveries.CommitAsync(
                 tree,
-                [
-                    .. taken.Select(message => new DeliveryTransition(message.Ready, message.Record)
-                    {
-                        GrowthClass = quotaClass ?? QuotaClass.Backlog,
-                    }),
-                ],
+                [.. taken.Select(message => new DeliveryTransition(message.Ready, message.Record) { GrowthClass = quotaClass })],
                 write =>
                 {
                     AddRecords(write, taken);
@@ -80,7 +84,7 @@ internal sealed class MessageLeaser(
         }
         catch (CoordinationException e) when (e.IsOverLimit())
         {
-            if (quotaClass is not null)
+            if (rejectsOverLimit)
             {
                 requests.Reject(e);
             }
@@ -114,10 +118,12 @@ internal sealed class MessageLeaser(
     /// <summary>Distributes messages in order: the oldest request gets the first messages, as many as fit into its response.</summary>
     /// <remarks>
     /// If one message crashes its consumer, the leases of the whole batch expire. Jitter does not separate that batch if all backoffs elapse
-    /// before the consumer has restarted, and the healthy messages would become dead letters too. So each of them is next delivered alone.
+    /// before the consumer has restarted, and the healthy messages would become dead letters too. So a suspect is delivered alone
+    /// (<see cref="ReadyMessage.MayBePoison"/>). One expiry is normally no reason, because most crashes have nothing to do with a message.
     /// </remarks>
-    internal List<TakenMessage> Assign(QueueTree tree, List<ReadyMessage> ready, List<PendingDequeue> requests)
+    internal List<TakenMessage> Assign(VersionedTail tail, List<ReadyMessage> ready, List<PendingDequeue> requests)
     {
+        QueueSettings settings = tail.Record.Settings;
         var assigned = new List<TakenMessage>();
         foreach (PendingDequeue request in requests.Find(request => request.IsIsolated) is { } isolated ? [isolated] : requests)
         {
@@ -126,13 +132,13 @@ internal sealed class MessageLeaser(
             foreach (ReadyMessage message in ready.Skip(first).Take(request.Max))
             {
                 kilobytes += message.Name.Kilobytes + 1;
-                bool mayJoin = assigned.Count == first || !(message.MayBePoison || ready[first].MayBePoison);
+                bool mayJoin = assigned.Count == first || !(message.MayBePoison(settings) || ready[first].MayBePoison(settings));
                 if (!mayJoin || kilobytes > MaxResponseKilobytes)
                 {
                     break;
                 }
 
-                DeliveryId id = DeliveryId.New(tree.Incarnation, message.Name);
+                DeliveryId id = DeliveryId.New(tail.Tree.Incarnation, message.Name);
                 DeliveryRecord leased = DeliveryRecord.Leased(
                     message.Delivery?.Record,
                     id,

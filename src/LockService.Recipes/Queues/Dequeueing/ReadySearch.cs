@@ -3,7 +3,9 @@ using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues.Dequeueing;
 
-/// <summary>Finds the next segment of a queue that has ready messages, with few reads however many segments lie in between.</summary>
+/// <summary>
+/// Finds the next segment of a queue that has ready messages other than retries, with few reads however many segments lie in between.
+/// </summary>
 /// <param name="reader">Reads the queue.</param>
 /// <param name="onListed">Receives the content of each segment that the search lists.</param>
 internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, SegmentContent> onListed)
@@ -81,7 +83,7 @@ internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, Segmen
                 QueueFolder.Deliveries,
                 QueueFolder.Returned
             );
-            SegmentName[] found = [.. chunk.Where(segment => sizes.Of(MessageState.Ready, segment) > 0 || segment.Index >= last.Index)];
+            SegmentName[] found = [.. chunk.Where(segment => sizes.ReadyExceptRetries(segment) > 0 || segment.Index >= last.Index)];
             if (found.Length > 0)
             {
                 return found;

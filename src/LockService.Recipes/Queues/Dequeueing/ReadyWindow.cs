@@ -18,8 +18,11 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// message numbers. A <em>return</em>, a write that makes a message ready again or unblocks its group, is detected through the version of
 /// <see cref="QueueTree.Returns"/>, which each return increments. A stale window cannot cause a double delivery: the write that leases the
 /// message fails its version check, and the window is reloaded. It could cause a wrong order, which <see cref="AddOrderChecks"/> prevents.
-/// <para>Invariant: each priority has a message number, its <em>bound</em>, such that the window knows every ready message with a lower
-/// number. Loading a segment raises the bound.</para>
+/// <para>If a retry (<see cref="DeliveryRecord.IsRetry"/>) kept its position, messages that keep failing would starve all later ones. So
+/// each priority's retries are kept apart (<see cref="ReadyRetries"/>), and alternate with its other messages, here called <em>first
+/// deliveries</em>. A retry already blocks its group, so only first deliveries are held back by <see cref="MessageGroups"/>.</para>
+/// <para>Invariant: each priority has a message number, its <em>bound</em>, such that the window knows every ready first delivery with a
+/// lower number. Loading a segment raises the bound.</para>
 /// <para>Threading: the dequeue loop owns the window. Other threads post to the <see cref="QueueInbox"/>, and the loop applies
 /// their updates in <see cref="CatchUp"/>. Loading a segment does not advance the tail that the window describes, so a stream of changes
 /// cannot keep the loop loading forever.</para>
@@ -35,6 +38,10 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     /// <summary>The limit on the bytes of cached message bodies.</summary>
     private const int MaxBodyBytes = 4 * 1024 * 1024;
 
+    /// <summary>The limit on <see cref="_retrySegments"/>, which keeps a refresh small.</summary>
+    private const int MaxRetrySegments = 16;
+
+    private readonly ReadyRetries[] _retries = [.. Enumerable.Range(0, MessageName.Priorities).Select(_ => new ReadyRetries(ttls))];
     private readonly SortedDictionary<long, ReadyMessage>[] _ready =
     [
         .. Enumerable.Range(0, MessageName.Priorities).Select(_ => new SortedDictionary<long, ReadyMessage>()),
@@ -55,11 +62,18 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     private ZooKeeperClient? _client;
     private int _bodyBytes;
 
+    /// <summary>
+    /// The segments of <see cref="QueueFolder.Retryable"/> at the last reset. They outlast their retries, so a refresh reads their sizes in
+    /// the same round trip as the tail, and a queue whose retries are over needs no round trip for them.
+    /// </summary>
+    private SegmentName[] _retrySegments = [];
+
     /// <summary>The tail that the window describes; null if the queue does not exist or the window was reset.</summary>
     internal VersionedTail? Tail { get; private set; }
 
-    /// <summary>Whether the window has ready messages, and no message groups, whose heads a reload would leave stale.</summary>
-    internal bool CanReload => _groups.IsEmpty && Array.Exists(_ready, ready => ready.Count > 0);
+    /// <summary>Whether the window has ready messages, and no message groups or retries, which a reload would leave stale.</summary>
+    private bool CanReload =>
+        _groups.IsEmpty && Array.TrueForAll(_retries, retries => retries.IsEmpty) && Array.Exists(_ready, ready => ready.Count > 0);
 
     /// <summary>Applies the queued updates, and takes over the latest tail that this instance knows.</summary>
     internal void CatchUp()
@@ -83,54 +97,33 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     /// <summary>Empties the window, because it may be stale.</summary>
     internal void Reset() => Reset(null, null);
 
-    /// <summary>Removes and returns the first ready messages: by descending priority, then by number.</summary>
+    /// <summary>
+    /// Takes the next ready messages, by descending priority. Pass each to <see cref="OnLeased"/> or <see cref="PutBack"/> afterwards. This
+    /// resets the window if it lacks the next message of a group.
+    /// </summary>
     /// <param name="max">The maximum number of messages.</param>
-    /// <param name="toLoad">
-    /// The priority whose next segment must be loaded before more messages can be taken; null if no load is needed.
-    /// </param>
-    internal List<ReadyMessage> Take(int max, out int? toLoad)
+    /// <param name="retriesFirst">Whether all retries of a priority precede its first deliveries, instead of alternating with them.</param>
+    /// <param name="toLoad">What must be loaded before more messages can be taken; null if no load is needed.</param>
+    internal List<ReadyMessage> Take(int max, bool retriesFirst, out WindowGap? toLoad)
     {
         toLoad = null;
         var taken = new List<ReadyMessage>();
-        long now = ttls.Now;
-        for (int priority = MessageName.Priorities - 1; priority >= 0 && taken.Count < max; priority--)
+        for (int priority = MessageName.Priorities - 1; priority >= 0 && taken.Count < max && toLoad is null; priority--)
         {
-            SortedDictionary<long, ReadyMessage> ready = _ready[priority];
-
-            // The head of a group may have been added from beyond the bound. It must wait until the messages before it are loaded.
-            while (taken.Count < max && ready.Count > 0 && ready.Keys.First() < _bound[priority])
-            {
-                ReadyMessage first = ready.First().Value;
-                Withdraw(first);
-                if (!first.Name.HasExpired(now))
-                {
-                    taken.Add(first);
-                    continue;
-                }
-
-                ttls.Track(Tail!.Tree, first.Name);
-                if (!first.BlocksGroup)
-                {
-                    // This expired message is skipped, but other messages of its group may be held back behind it. It does not own the
-                    // group's znode, so its deletion will not report the group as unblocked. Offer the group's next message now.
-                    OfferNext(first.Name);
-                }
-            }
-
-            if (taken.Count < max && _bound[priority] < _next[priority])
-            {
-                toLoad = priority;
-                break;
-            }
+            toLoad = TakeOfPriority(priority, max, retriesFirst, taken);
         }
 
         return taken;
     }
 
+    /// <summary>Records that a taken message has been leased, which decides what comes next in its priority.</summary>
+    internal void OnLeased(ReadyMessage message) => _retries[message.Name.Priority].OnLeased(message, _next[message.Name.Priority]);
+
     /// <summary>Puts back messages that were taken but not leased, and are still ready.</summary>
     internal void PutBack(IEnumerable<ReadyMessage> messages)
     {
-        foreach (ReadyMessage message in messages)
+        // A retry stays cached until it is leased.
+        foreach (ReadyMessage message in messages.Where(message => !message.IsRetry))
         {
             Offer(message);
         }
@@ -144,7 +137,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     /// The reads are not synced, and the window keeps its version of the returns znode, so the next write needs
     /// <see cref="AddOrderChecks"/>.
     /// </remarks>
-    /// <returns>Whether the first cached message was still ready.</returns>
+    /// <returns>False if the window was reset.</returns>
     internal async Task<bool> ReloadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
         if (client != _client || !CanReload)
@@ -175,7 +168,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         Array.ForEach(_ready, ready => ready.Clear());
         _bodyBytes = 0;
         await SearchAsync(client, tree, first.Priority, await listing, cancellationToken);
-        return _ready[first.Priority].ContainsKey(first.Number);
+        return true;
     }
 
     /// <summary>
@@ -192,10 +185,14 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             // Sync on a new session too, because its server may lag behind the server from which the window was loaded.
             Task sync = latest || client != _client ? client.CatchUpAsync(cancellationToken) : Task.CompletedTask;
             Task<ReadBatchResult> read = client.ReadAsync(
-                new ReadBatch().GetData(tail.Tree.Tail).GetData(tail.Tree.Returns),
+                new ReadBatch().GetData(tail.Tree.Tail).GetData(tail.Tree.Returns).GetChildren(tail.Tree.Folder(QueueFolder.Retryable)),
                 cancellationToken
             );
-            await Task.WhenAll(sync, read);
+
+            // Count the retries after the returns znode is read, so that the counts reflect every return that its version does.
+            QueueReader reader = store.ReaderOf(client, tail.Tree);
+            Task<SegmentSizes> counting = reader.ReadSizesAsync(_retrySegments, cancellationToken, QueueFolder.Retryable);
+            await Task.WhenAll(sync, read, counting);
             ReadBatchResult result = await read;
             if (result.Data(0) is { } node)
             {
@@ -205,7 +202,9 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
                 int ownReturns = inbox.CountReturns(after: _returnsZxid, upTo: returns.Stat.ModifiedZxid);
                 if (!Knows(client, tail) || returns.Stat.Version != unchecked(_returnsVersion + ownReturns))
                 {
+                    SegmentName[] withRetries = await FindRetriesAsync(reader, result.Children(2), await counting, cancellationToken);
                     Reset(client, returns.Stat);
+                    Array.ForEach(withRetries, segment => _retries[segment.Priority].MarkUnlisted(segment));
                 }
 
                 SetTail(tail);
@@ -220,14 +219,21 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         return false;
     }
 
-    /// <summary>Loads the next segment of a priority that has ready messages, or finds that there is none.</summary>
+    /// <summary>Loads the next retries or first deliveries of a priority, or finds that there are none.</summary>
     /// <returns>False if the window must be refreshed first.</returns>
-    internal async Task<bool> LoadAsync(ZooKeeperClient client, int priority, CancellationToken cancellationToken)
+    internal async Task<bool> LoadAsync(ZooKeeperClient client, WindowGap gap, CancellationToken cancellationToken)
     {
         if (client != _client || Tail is not { } tail)
         {
             Reset();
             return false;
+        }
+
+        int priority = gap.Priority;
+        if (gap.IsInRetries)
+        {
+            await _retries[priority].LoadAsync(store.ReaderOf(client, tail.Tree), tail.Tree, _next[priority], cancellationToken);
+            return true;
         }
 
         SegmentName next = new MessageName(priority, _bound[priority], 0).Segment;
@@ -241,7 +247,89 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         return true;
     }
 
-    /// <summary>Adds the next ready messages of a priority to the window, and raises its bound. See <see cref="ReadySearch"/>.</summary>
+    /// <summary>Adds a priority's messages to <paramref name="taken"/>, alternating between retries and first deliveries.</summary>
+    private WindowGap? TakeOfPriority(int priority, int max, bool retriesFirst, List<ReadyMessage> taken)
+    {
+        var retries = new Queue<VersionedDelivery?>(_retries[priority].InOrder(_next[priority]).Take(max));
+        bool prefersRetry = _retries[priority].AreNext;
+        while (taken.Count < max)
+        {
+            if (retries.Count > 0 && (prefersRetry || retriesFirst))
+            {
+                if (retries.Dequeue() is not { } retry)
+                {
+                    return new WindowGap(priority, IsInRetries: true);
+                }
+
+                taken.Add(new ReadyMessage(retry.Name, retry));
+                prefersRetry = false;
+                continue;
+            }
+
+            if (TakeFirstDelivery(priority) is { } first)
+            {
+                taken.Add(first);
+            }
+            else if (_bound[priority] < _next[priority])
+            {
+                return new WindowGap(priority, IsInRetries: false);
+            }
+            else if (retries.Count == 0)
+            {
+                break;
+            }
+
+            prefersRetry = true;
+        }
+
+        return null;
+    }
+
+    private ReadyMessage? TakeFirstDelivery(int priority)
+    {
+        SortedDictionary<long, ReadyMessage> ready = _ready[priority];
+
+        // The head of a group may have been added from beyond the bound. It must wait until the messages before it are loaded.
+        while (ready.Count > 0 && ready.Keys.First() < _bound[priority])
+        {
+            ReadyMessage first = ready.First().Value;
+            Withdraw(first);
+            if (!first.Name.HasExpired(ttls.Now))
+            {
+                return first;
+            }
+
+            ttls.Track(Tail!.Tree, first.Name);
+            if (!first.BlocksGroup)
+            {
+                // This expired message is skipped, but other messages of its group may be held back behind it. It does not own the
+                // group's znode, so its deletion will not report the group as unblocked. Offer the group's next message now.
+                OfferNext(first.Name);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Selects the listed segments that have ready retries, given the sizes of <see cref="_retrySegments"/>.</summary>
+    private async Task<SegmentName[]> FindRetriesAsync(
+        QueueReader reader,
+        IEnumerable<string>? listed,
+        SegmentSizes sizes,
+        CancellationToken cancellationToken
+    )
+    {
+        SegmentName[] segments = [.. (listed ?? []).Select(SegmentName.Parse).OfType<SegmentName>()];
+        if (segments.Except(_retrySegments).Any())
+        {
+            sizes = await reader.ReadSizesAsync(segments, cancellationToken, QueueFolder.Retryable);
+        }
+
+        _retrySegments = segments.Length <= MaxRetrySegments ? segments : [];
+        return [.. segments.Where(segment => sizes.Of(QueueFolder.Retryable, segment) > 0)];
+    }
+
+    /// <summary>Adds the next first deliveries of a priority to the window, and raises its bound. See <see cref="ReadySearch"/>.</summary>
     private async Task SearchAsync(
         ZooKeeperClient client,
         QueueTree tree,
@@ -289,7 +377,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
 
     /// <summary>
     /// Reads the group znodes of the loaded messages to find which groups are blocked. If the message that blocks a group is itself ready
-    /// for a redelivery, it is added to the window at once. It may be in a segment that is skipped (<see cref="SegmentGroups"/>),
+    /// but not a retry, it is added to the window at once. It may be in a segment that is skipped (<see cref="SegmentGroups"/>),
     /// so the group could otherwise wait forever.
     /// </summary>
     private async Task FindBlockedGroupsAsync(
@@ -316,7 +404,9 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         await ttls.ObserveAsync(tree, blocking, cancellationToken);
         IEnumerable<VersionedDelivery> deliveries = await reader.ReadDeliveriesAsync(blocking, cancellationToken);
         foreach (
-            VersionedDelivery back in deliveries.Where(delivery => delivery.Record is { State: DeliveryState.Returned, BlocksGroup: true })
+            VersionedDelivery back in deliveries.Where(delivery =>
+                delivery.Record is { MarkerFolder: QueueFolder.Returned, BlocksGroup: true }
+            )
         )
         {
             Add(new ReadyMessage(back.Name, back));
@@ -456,10 +546,20 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             OfferNext(name);
         }
 
-        foreach (ReadyMessage message in update.Ready)
+        // OfferNext may have reset the window.
+        foreach (ReadyMessage message in Tail is null ? [] : update.Ready)
         {
-            // OfferNext may have reset the window.
-            if (Tail is not null && (message.BlocksGroup || message.Name.Number < _bound[message.Name.Priority]))
+            if (message.IsRetry)
+            {
+                // If another instance leased the message, the window may still have it as a first delivery.
+                if (_ready[message.Name.Priority].TryGetValue(message.Name.Number, out ReadyMessage stale))
+                {
+                    Withdraw(stale);
+                }
+
+                _retries[message.Name.Priority].Add(message.Delivery!);
+            }
+            else if (message.BlocksGroup || message.Name.Number < _bound[message.Name.Priority])
             {
                 Add(message);
             }
@@ -480,6 +580,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     private void Reset(ZooKeeperClient? client, Stat? returns)
     {
         Array.ForEach(_ready, ready => ready.Clear());
+        Array.ForEach(_retries, retries => retries.Clear());
         Array.Clear(_bound);
         Array.Clear(_next);
         _groups.Clear();
@@ -488,3 +589,6 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         (_returnsVersion, _returnsZxid) = (returns?.Version ?? 0, returns?.ModifiedZxid ?? 0);
     }
 }
+
+/// <summary>The messages that a <see cref="ReadyWindow"/> must load next: the retries or the first deliveries of a priority.</summary>
+internal readonly record struct WindowGap(int Priority, bool IsInRetries);

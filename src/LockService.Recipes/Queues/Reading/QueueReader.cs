@@ -64,6 +64,10 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
         return new SegmentSizes(sizes);
     }
 
+    /// <summary>Lists the messages of a segment in one folder.</summary>
+    internal async Task<MessageName[]> ListAsync(QueueFolder folder, SegmentName segment, CancellationToken cancellationToken) =>
+        [.. MessageName.ParseAll((await reads.ListAsync(client, tree.Segment(folder, segment), latest: false, cancellationToken))?.Names)];
+
     /// <summary>Lists the messages of a segment in every folder.</summary>
     internal async Task<SegmentContent> ReadAsync(SegmentName segment, CancellationToken cancellationToken)
     {
@@ -144,7 +148,7 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
             || (await ReadDeliveriesAsync([name], cancellationToken)).Any(delivery => delivery.Record.State == DeliveryState.Leased);
     }
 
-    /// <summary>Reads the messages of a segment that can be leased.</summary>
+    /// <summary>Reads the messages of a segment that can be leased, except the retries.</summary>
     internal async Task<IReadOnlyList<ReadyMessage>> ReadReadyAsync(SegmentContent content, CancellationToken cancellationToken)
     {
         IEnumerable<VersionedDelivery> returned = await ReadDeliveriesAsync(content.On(QueueFolder.Returned), cancellationToken);
@@ -152,7 +156,7 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
         [
             .. content.On(QueueFolder.Messages).Except(content.On(QueueFolder.Deliveries)).Select(name => new ReadyMessage(name, null)),
             .. returned
-                .Where(delivery => delivery.Record.State == DeliveryState.Returned)
+                .Where(delivery => delivery.Record.MarkerFolder == QueueFolder.Returned)
                 .Select(delivery => new ReadyMessage(delivery.Name, delivery)),
         ];
     }

@@ -14,8 +14,21 @@ internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery
     /// <summary>Whether the message blocks the other messages of its group.</summary>
     internal bool BlocksGroup => Delivery is { Record.BlocksGroup: true };
 
-    /// <summary>Whether the message's last lease expired, so that it may have crashed its consumer.</summary>
-    internal bool MayBePoison => Delivery is { Record.Deliveries: [.., { Ended: DeliveryEnd.Expired }] };
+    /// <inheritdoc cref="DeliveryRecord.IsRetry"/>
+    internal bool IsRetry => Delivery is { Record.IsRetry: true };
+
+    /// <summary>
+    /// Whether the message's last two leases expired, so that it may be crashing its consumers. One expiry is enough if the next failure
+    /// would make the message a dead letter.
+    /// </summary>
+    internal bool MayBePoison(QueueSettings settings) =>
+        Delivery?.Record.Deliveries switch
+        {
+            [.., { Ended: DeliveryEnd.Expired }, { Ended: DeliveryEnd.Expired }] => true,
+            [.., { Ended: DeliveryEnd.Expired }] => settings.MaxDeliveries > 0
+                && Delivery.Record.DeliveryCount + 1 >= settings.MaxDeliveries,
+            _ => false,
+        };
 }
 
 /// <summary>A message that this instance has enqueued.</summary>

@@ -14,22 +14,25 @@ internal sealed class SegmentContent(IReadOnlyList<IReadOnlyCollection<MessageNa
     internal IEnumerable<MessageName> Expired(long now) =>
         On(QueueFolder.Messages).Where(name => name.HasExpired(now)).Except(In(MessageState.Leased));
 
-    /// <summary>The messages in a state, in delivery order and without the <see cref="Expired"/> ones.</summary>
+    /// <summary>The messages in a state, in enqueue order and without the <see cref="Expired"/> ones.</summary>
     internal IEnumerable<MessageName> Live(MessageState state, long now) =>
         In(state).Where(name => state == MessageState.Leased || !name.HasExpired(now));
 
-    /// <summary>The messages that have become due and are neither dead nor expired, in delivery order.</summary>
+    /// <summary>The messages that have become due and are neither dead nor expired, in enqueue order.</summary>
     internal IEnumerable<MessageName> Due(long now) =>
         On(QueueFolder.Messages)
             .Except([.. On(QueueFolder.Delayed), .. On(QueueFolder.Dead), .. Expired(now)])
             .OrderBy(name => name.Number);
 
-    /// <summary>The messages in a state, in delivery order.</summary>
+    /// <summary>The messages in a state, in enqueue order.</summary>
     internal IEnumerable<MessageName> In(MessageState state) =>
         (
             state switch
             {
-                MessageState.Ready => On(QueueFolder.Messages).Except(On(QueueFolder.Deliveries)).Union(On(QueueFolder.Returned)),
+                MessageState.Ready => On(QueueFolder.Messages)
+                    .Except(On(QueueFolder.Deliveries))
+                    .Union(On(QueueFolder.Returned))
+                    .Union(On(QueueFolder.Retryable)),
                 MessageState.Delayed => On(QueueFolder.Delayed).Union(On(QueueFolder.Retrying)),
                 MessageState.Dead => On(QueueFolder.Dead),
                 _ => On(QueueFolder.Leased),

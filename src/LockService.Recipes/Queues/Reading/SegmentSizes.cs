@@ -11,13 +11,14 @@ internal sealed class SegmentSizes(IReadOnlyDictionary<(QueueFolder Folder, Segm
 
     internal int Of(QueueFolder folder, SegmentName segment) => sizes.GetValueOrDefault((folder, segment));
 
+    internal int ReadyExceptRetries(SegmentName segment) =>
+        Of(QueueFolder.Messages, segment) - Of(QueueFolder.Deliveries, segment) + Of(QueueFolder.Returned, segment);
+
     /// <summary>The number of a segment's messages in a state.</summary>
     internal int Of(MessageState state, SegmentName segment) =>
         state switch
         {
-            MessageState.Ready => Of(QueueFolder.Messages, segment)
-                - Of(QueueFolder.Deliveries, segment)
-                + Of(QueueFolder.Returned, segment),
+            MessageState.Ready => ReadyExceptRetries(segment) + Of(QueueFolder.Retryable, segment),
             MessageState.Delayed => Of(QueueFolder.Delayed, segment) + Of(QueueFolder.Retrying, segment),
             MessageState.Dead => Of(QueueFolder.Dead, segment),
             _ => Of(QueueFolder.Leased, segment),

@@ -51,6 +51,12 @@ internal sealed record DeliveryRecord : StoredRecord
     public bool BlocksGroup { get; init; }
 
     /// <summary>
+    /// Whether the message has lost its queue position, because a delivery failed or was followed by a delay. Retries alternate with the
+    /// other messages. A dead letter is not a retry, so a redrive restores its position.
+    /// </summary>
+    public bool IsRetry { get; init; }
+
+    /// <summary>
     /// The message's id before its first priority change, which is the id that its deduplication key stores; null if it never changed.
     /// </summary>
     public string? FirstId { get; init; }
@@ -72,7 +78,7 @@ internal sealed record DeliveryRecord : StoredRecord
         State switch
         {
             DeliveryState.Leased => QueueFolder.Leased,
-            DeliveryState.Returned => QueueFolder.Returned,
+            DeliveryState.Returned => IsRetry ? QueueFolder.Retryable : QueueFolder.Returned,
             DeliveryState.Delayed => Deliveries is null ? QueueFolder.Delayed : QueueFolder.Retrying,
             _ => QueueFolder.Dead,
         };
@@ -100,6 +106,7 @@ internal sealed record DeliveryRecord : StoredRecord
             LeaseMs = (long)lease.TotalMilliseconds,
             DeliveryCount = (before?.DeliveryCount ?? 0) + 1,
             BlocksGroup = id.Message.Group is not null,
+            IsRetry = before is { IsRetry: true },
             FirstId = before?.FirstId,
             DueSinceMs = before?.DueSinceMs ?? 0,
             UnknownFields = before?.UnknownFields,
@@ -128,6 +135,7 @@ internal sealed record DeliveryRecord : StoredRecord
             Account = Account,
             UnknownFields = UnknownFields,
             BlocksGroup = BlocksGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
+            IsRetry = !isDead && (IsRetry || !isReleased || delay > TimeSpan.Zero),
             // Record the outcome in the last entry of the history, if there is one.
             Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last]
                 ? Keep([.. past, last with { Ended = how, Reason = Shorten(reason) }])
@@ -209,7 +217,7 @@ internal enum DeliveryState
     /// <summary>The message is leased to a consumer.</summary>
     Leased,
 
-    /// <summary>The message is ready again, at its original queue position.</summary>
+    /// <summary>The message is ready again.</summary>
     Returned,
 
     /// <summary>The message is hidden until its delay elapses.</summary>

@@ -133,8 +133,14 @@ internal enum QueueFolder
     /// <summary>An empty marker znode for each leased message.</summary>
     Leased,
 
-    /// <summary>An empty marker znode for each message that is ready again after a lease or a delay.</summary>
+    /// <summary>An empty marker znode for each message that is ready after a lease or a delay, and is not a retry.</summary>
     Returned,
+
+    /// <summary>
+    /// An empty marker znode for each retry (<see cref="DeliveryRecord.IsRetry"/>) that is ready. With a separate folder, a dequeue finds
+    /// the next first delivery without reading the retries before it.
+    /// </summary>
+    Retryable,
 
     /// <summary>An empty marker znode for each delayed message that has never been delivered.</summary>
     Delayed,

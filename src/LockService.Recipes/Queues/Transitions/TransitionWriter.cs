@@ -116,6 +116,7 @@ internal sealed class TransitionWriter(
             "Only a message in a group can block one."
         );
         Invariant.Check(transition.To is not { State: DeliveryState.Leased, Secret: "" }, "A leased message has a secret.");
+        Invariant.Check(transition is not { To: { IsRetry: true, BlocksGroup: false }, Name.Group: not null }, "A retry blocks its group.");
 
         // Only a transition that adds znodes can be rejected by a quota. The others exchange one marker for another, or delete the message,
         // and must work when the store is full.

@@ -40,7 +40,7 @@ public sealed class DeliverySweepTests
             string delivery = Assert.Single(await queue.PathsAsync(QueueFolder.Deliveries));
             await Eventually.TrueAsync("the lease has expired", async () => await queue.CountAsync(QueueFolder.Retrying) == 1);
             cluster.AssertTook(found, s_shortLease);
-            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
+            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Retryable) == 1);
             Assert.Contains(
                 "Returned",
                 Encoding.UTF8.GetString((await cluster.Observer.GetDataAsync(delivery))!.Data.Span),

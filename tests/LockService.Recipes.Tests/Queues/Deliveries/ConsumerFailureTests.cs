@@ -85,19 +85,38 @@ public sealed class ConsumerFailureTests
             }
         });
 
-    [Fact]
-    public Task Message_whose_lease_expired_is_delivered_alone_and_in_order() =>
+    [Theory]
+    [InlineData("expired", 16, 5)]
+    [InlineData("expired", 0, 5)]
+    [InlineData("expired", 3, 5)]
+    [InlineData("expired", 2, 1)]
+    [InlineData("failed", 2, 5)]
+    [InlineData("expired expired", 0, 1)]
+    [InlineData("expired failed expired", 16, 5)]
+    public Task Message_is_delivered_alone_after_two_expiries_in_a_row_or_one_before_its_last_delivery(
+        string ends,
+        int maxDeliveries,
+        int expected
+    ) =>
         Scenario.RunAsync(async cluster =>
         {
             QueueRecipe queues = cluster.Start().Queues;
-            await queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3, 4, 5, 6), default);
-            IReadOnlyList<LeasedMessage> first = await queues.DequeueAsync("q", 4, TimeSpan.Zero, s_lease, default);
-            Assert.Empty(await queues.NackAsync("q", [first[0].LeaseId, first[1].LeaseId], null, default));
-            await cluster.PassAsync(2 * s_lease);
+            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = maxDeliveries }, StateCondition.None, null, default);
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), default);
+            foreach (string end in ends.Split(' '))
+            {
+                string[] leases = [.. (await TakeAsync(queues)).Select(message => message.LeaseId)];
+                Assert.Equal(3, leases.Length);
+                await (
+                    end == "expired" ? cluster.PassAsync(s_lease + (5 * s_second)) : queues.NackAsync("q", leases, TimeSpan.Zero, default)
+                );
+            }
 
-            IReadOnlyList<LeasedMessage>[] batches = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => TakeAsync(queues)));
+            await queues.EnqueueAsync("q", TestMessages.Bodies(4, 5), default);
+            IReadOnlyList<LeasedMessage>[] batches = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => TakeAsync(queues)));
 
-            Assert.Equal(["1,2", "3", "4", "5,6"], batches.Select(batch => string.Join(',', batch.Select(TestMessages.Number))));
+            Assert.Equal(5, batches.Sum(batch => batch.Count));
+            Assert.Equal(expected, batches.Max(batch => batch.Count));
         });
 
     [Fact]

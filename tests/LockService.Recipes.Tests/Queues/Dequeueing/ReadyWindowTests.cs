@@ -153,11 +153,12 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
 
     private static async Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window)
     {
-        List<ReadyMessage> taken = window.Take(9, out int? toLoad);
-        while (toLoad is { } priority)
+        List<ReadyMessage> taken = window.Take(9, retriesFirst: false, out WindowGap? toLoad);
+        while (toLoad is { } gap)
         {
-            Assert.True(await window.LoadAsync(instance.Sessions.Current, priority, default));
-            taken.AddRange(window.Take(9, out toLoad));
+            window.PutBack(taken);
+            Assert.True(await window.LoadAsync(instance.Sessions.Current, gap, default));
+            taken = window.Take(9, retriesFirst: false, out toLoad);
         }
 
         return taken;

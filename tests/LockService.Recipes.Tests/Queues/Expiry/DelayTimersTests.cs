@@ -159,7 +159,7 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
             string[] lease = [message.LeaseId];
             Assert.Empty(
                 delivery == 1
-                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, CancellationToken.None)
+                    ? await instance.Queues.NackAsync("q", lease, TimeSpan.Zero, CancellationToken.None, outcome: DeliveryEnd.Released)
                     : await instance.Queues.AckAsync("q", lease, CancellationToken.None)
             );
         }

@@ -85,7 +85,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
         await EnqueueAndAcknowledgeAsync(instance, SegmentName.Size - 1);
         QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
-        string[] current = ["messages/0-0", "deliveries/0-0", "leased/0-0", "returned/0-0"];
+        string[] current = ["messages/0-0", "deliveries/0-0", "leased/0-0", "retryable/0-0"];
 
         // ZooKeeper periodically deletes empty container znodes, and must not delete the empty segments with them. To know that this
         // cleanup has run, create an empty container and wait until it is gone.
@@ -100,7 +100,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         await EnqueueAndAcknowledgeAsync(instance, 2);
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(7), CancellationToken.None);
         await instance.Get<QueueSweep>().SweepAsync(CancellationToken.None);
-        Assert.Equal(["deliveries/0-1", "leased/0-1", "messages/0-1", "returned/0-1"], await SegmentsAsync());
+        Assert.Equal(["deliveries/0-1", "leased/0-1", "messages/0-1", "retryable/0-1"], await SegmentsAsync());
         Assert.Equal(
             7,
             TestMessages.Number(Assert.Single(await instance.Queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None)))
@@ -128,7 +128,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, int length) :
         {
             await EnqueueAndAcknowledgeAsync(instance, 1);
             QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
-            foreach (QueueFolder shelf in new[] { QueueFolder.Messages, QueueFolder.Deliveries, QueueFolder.Leased, QueueFolder.Returned })
+            foreach (QueueFolder shelf in new[] { QueueFolder.Messages, QueueFolder.Deliveries, QueueFolder.Leased, QueueFolder.Retryable })
             {
                 await instance.Direct.DeleteAsync(tree.Segment(shelf, new SegmentName(0, 0)));
             }

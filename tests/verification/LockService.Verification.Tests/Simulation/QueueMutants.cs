@@ -32,6 +32,11 @@ internal static class QueueMutants
             "A released delivery does not count.",
             new(Queues + "Storage/DeliveryRecord.cs", "DeliveryCount - 1", "DeliveryCount")
         ),
+        Of(
+            "retries-always-first",
+            "A first delivery comes next after a retry.",
+            new(Queues + "Dequeueing/ReadyRetries.cs", "AreNext = !message.IsRetry;", "AreNext = true;")
+        ),
     ];
 
     private static (Mutant, string?) Of(string name, string guard, Edit edit) =>

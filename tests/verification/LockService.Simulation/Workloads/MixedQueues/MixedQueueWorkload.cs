@@ -65,6 +65,9 @@ internal sealed class MixedQueueWorkload : IWorkload
         Nacks,
         Rejections,
         MaxLength,
+
+        /// <summary>Some messages are postponed again and again until the producers have finished.</summary>
+        EndlessRetries,
     }
 
     private Moment Now => new(_client.Now, _cluster.Server.Witness.Zxid);
@@ -137,11 +140,12 @@ internal sealed class MixedQueueWorkload : IWorkload
     private async Task ProcessAsync(LeasedMessage message, int mostPauseMs)
     {
         await _client.PauseAsync(0, mostPauseMs);
-        if (Uses(Feature.Nacks) && _random.Next(2) == 0)
+        bool keepsReturning = _features.Contains(Feature.EndlessRetries) && message.Body.Span[^1] % 3 == 0;
+        if (keepsReturning || (Uses(Feature.Nacks) && _random.Next(2) == 0))
         {
-            TimeSpan delay = Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
+            TimeSpan delay = keepsReturning || Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
             DeliveryEnd retry = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
-            DeliveryEnd outcome = Uses(Feature.Rejections) ? DeliveryEnd.Rejected : retry;
+            DeliveryEnd outcome = !keepsReturning && Uses(Feature.Rejections) ? DeliveryEnd.Rejected : retry;
             Response<bool> nacked = await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>
                 new Response<bool>(
                     Response<bool>.Ok,

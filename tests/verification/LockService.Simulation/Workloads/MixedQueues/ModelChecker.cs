@@ -14,6 +14,7 @@ namespace LockService.Simulation.Workloads.MixedQueues;
 /// <item>A response must equal the model's. A request without an effect may match any state between its sending and its response.</item>
 /// <item>A dequeue must not pass over a message that could be delivered the whole time. A message that became deliverable during the
 /// request may be passed over, unless it was enqueued before the delivered one.</item>
+/// <item>Within a priority, retries and first deliveries have no order between them, but neither kind starves the other.</item>
 /// <item>Without a fault, no dequeue waits for two seconds while a message could be delivered.</item>
 /// <item>A successful nack ends its lease as requested: only a release lowers the count, and only a rejection causes a dead letter.</item>
 /// </list>
@@ -26,6 +27,12 @@ internal sealed class ModelChecker(
     IReadOnlyDictionary<string, DeliveryEnd> nacks
 )
 {
+    /// <summary>
+    /// How many writes in a row may lease only retries while a first delivery is ready, or the reverse. Each instance alternates on its
+    /// own, and learns of another instance's enqueue a few writes late.
+    /// </summary>
+    private const int MaxOneSidedWrites = 8;
+
     /// <summary>Every state of the model, with the zxid that produced it. A transaction can produce several.</summary>
     private readonly List<(long Zxid, QueueModel Model)> _states = [(0, empty)];
     private readonly Dictionary<QueueWrite, string[]?> _applied = [];
@@ -82,6 +89,7 @@ internal sealed class ModelChecker(
             CheckWaiting(read, faults);
         }
 
+        CheckFairness(faults);
         return _violations;
     }
 
@@ -126,7 +134,7 @@ internal sealed class ModelChecker(
                 _violations.Add($"{body} was {outcome} in zxid {zxid:x}, but became {state}, and its count changed by {change}.");
             }
 
-            _states.Add((zxid, isDead ? Current.Reject(body) : Current.Return(body, isReady: state == "Returned")));
+            _states.Add((zxid, isDead ? Current.Reject(body) : Current.Return(body, isReady: state == "Returned", counts: change == 0)));
         }
         else if (_leases.TryAdd(secret, (body, zxid, Current)))
         {
@@ -200,7 +208,7 @@ internal sealed class ModelChecker(
         foreach ((string body, long zxid, QueueModel before) in read.Secrets.Select(secret => _leases[secret]))
         {
             QueueModel after = StatesBetween(zxid, zxid).First();
-            foreach (StoredMessage better in before.Before(body))
+            foreach (StoredMessage better in before.Before(before.Find(body)!))
             {
                 string other = better.Sent.Body;
                 long from = _storedIn[other] <= _storedIn[body] ? Math.Max(sent, _storedIn[other]) : sent;
@@ -209,6 +217,37 @@ internal sealed class ModelChecker(
                 {
                     _violations.Add($"A dequeue that was sent after zxid {sent:x} leased {body} in zxid {zxid:x}, ahead of {other}.");
                 }
+            }
+        }
+    }
+
+    private void CheckFairness(FaultTimes faults)
+    {
+        // A restarted instance has forgotten which kind is next, so only the dequeues outside of faults count against the service.
+        HashSet<string> calm =
+        [
+            .. reads.Where(read => !faults.Touch(read.Moments[0].Time, read.Moments[^1].Time)).SelectMany(read => read.Secrets),
+        ];
+        var passedOverIn = new HashSet<(int Priority, bool IsRetry, long Zxid)>();
+        foreach ((string secret, (string body, long zxid, QueueModel before)) in _leases.OrderBy(lease => lease.Value.Zxid))
+        {
+            StoredMessage leased = before.Find(body)!;
+            int priority = leased.Sent.Priority;
+            passedOverIn.RemoveWhere(pass => pass.Priority == priority && pass.IsRetry == leased.IsRetry);
+            StoredMessage? waiting = before.Messages.Find(other =>
+                other.Sent.Priority == priority && other.IsRetry != leased.IsRetry && before.CanDeliver(other.Sent.Body)
+            );
+            if (waiting is null || !calm.Contains(secret))
+            {
+                continue;
+            }
+
+            passedOverIn.Add((priority, waiting.IsRetry, zxid));
+            if (passedOverIn.Count(pass => pass.Priority == priority) > MaxOneSidedWrites)
+            {
+                string kind = leased.IsRetry ? "retries" : "first deliveries";
+                _violations.Add($"{waiting.Sent.Body} starved: up to zxid {zxid:x}, over {MaxOneSidedWrites} writes leased only {kind}.");
+                return;
             }
         }
     }

@@ -42,7 +42,16 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
         CanDeliver(body) ? Change(body, message => message with { IsReady = false, Secret = secret, BlocksGroup = true }) : null;
 
     /// <summary>Ends a message's lease or delay, without an acknowledgement. The message is then ready, or delayed.</summary>
-    internal QueueModel Return(string body, bool isReady) => Change(body, message => message with { IsReady = isReady, Secret = null });
+    /// <remarks>A leased message becomes a retry, unless its delivery does not count and it is ready at once.</remarks>
+    internal QueueModel Return(string body, bool isReady, bool counts) =>
+        Change(body, message =>
+            message with
+            {
+                IsReady = isReady,
+                Secret = null,
+                IsRetry = message.IsRetry || (message.Secret is not null && (counts || !isReady)),
+            }
+        );
 
     /// <summary>Makes a message a dead letter, which frees its group and its capacity, but keeps its key.</summary>
     internal QueueModel Reject(string body) => Change(body, message => new StoredMessage(message.Sent, IsReady: false, IsDead: true));
@@ -52,9 +61,15 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
         Find(body) is { IsReady: true } message
         && !Messages.Exists(other => other != message && other.BlocksGroup && other.IsInGroupOf(message));
 
-    /// <summary>The messages that have precedence over a message: by a higher priority, or by the same priority and an earlier enqueue.</summary>
-    internal IEnumerable<StoredMessage> Before(string body) =>
-        Messages.OrderByDescending(message => message.Sent.Priority).TakeWhile(message => message.Sent.Body != body);
+    /// <summary>
+    /// The messages that have precedence over a message: by a higher priority, or by the same priority and an earlier enqueue if neither
+    /// message is a retry.
+    /// </summary>
+    internal IEnumerable<StoredMessage> Before(StoredMessage message) =>
+        Messages
+            .OrderByDescending(other => other.Sent.Priority)
+            .TakeWhile(other => other != message)
+            .Where(other => other.Sent.Priority > message.Sent.Priority || !(other.IsRetry || message.IsRetry));
 
     internal StoredMessage? Find(string body) => Messages.Find(message => message.Sent.Body == body);
 
@@ -98,12 +113,14 @@ internal sealed record QueueModel(int MaxLength, bool ForgetsKeys)
 /// <param name="Secret">Identifies its current lease; null if it is not leased.</param>
 /// <param name="BlocksGroup">Whether it has ever been leased, unless it is dead.</param>
 /// <param name="IsDead">Whether it is a dead letter.</param>
+/// <param name="IsRetry">Whether it has lost its position, and alternates with the messages that have not.</param>
 internal sealed record StoredMessage(
     QueueStep.Enqueue Sent,
     bool IsReady,
     string? Secret = null,
     bool BlocksGroup = false,
-    bool IsDead = false
+    bool IsDead = false,
+    bool IsRetry = false
 )
 {
     internal bool IsInGroupOf(StoredMessage other) => Sent.Group is not null && Sent.Group == other.Sent.Group;

@@ -1,0 +1,113 @@
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>The part of a <see cref="ReadyWindow"/> that caches the ready retries of one priority, and orders them. Not thread-safe.</summary>
+/// <remarks>
+/// If the oldest retry always came first, a few messages that keep returning would starve the other retries. So retries are delivered in
+/// <em>rounds</em> of ascending message numbers, like a disk's circular scan (C-SCAN). A round covers only the messages that existed when
+/// it began, because new messages that fail could otherwise prolong it forever. Each instance has its own rounds, and stores nothing.
+/// <para>Invariant: every ready retry that the window must know is cached, or is in a segment that is marked as unlisted.</para>
+/// </remarks>
+internal sealed class ReadyRetries(TtlTimers ttls)
+{
+    /// <summary>How many delivery records one load reads. A return at another instance clears the cache, so more would be wasted.</summary>
+    private const int RecordsAtOnce = 100;
+
+    /// <summary>The retries, each with its delivery record, or with null if it has only been listed.</summary>
+    private readonly Dictionary<MessageName, VersionedDelivery?> _cached = [];
+    private readonly HashSet<SegmentName> _unlisted = [];
+
+    /// <summary>The message numbers that the current round has yet to pass. The end is exclusive.</summary>
+    private (long From, long End) _round;
+
+    /// <summary>Whether a retry comes next if both a retry and a first delivery are ready.</summary>
+    internal bool AreNext { get; private set; } = true;
+
+    internal bool IsEmpty => _cached.Count == 0 && _unlisted.Count == 0;
+
+    /// <summary>Empties the cache. The round and <see cref="AreNext"/> remain, or frequent resets would favour the same messages.</summary>
+    internal void Clear()
+    {
+        _cached.Clear();
+        _unlisted.Clear();
+    }
+
+    /// <summary>Records that a segment may have ready retries that are not cached.</summary>
+    internal void MarkUnlisted(SegmentName segment) => _unlisted.Add(segment);
+
+    /// <summary>Adds a retry that this instance has made ready.</summary>
+    internal void Add(VersionedDelivery retry)
+    {
+        if (_cached.Count < SegmentName.Size)
+        {
+            _cached[retry.Name] = retry;
+        }
+        else
+        {
+            MarkUnlisted(retry.Name.Segment);
+        }
+    }
+
+    /// <summary>Returns the retries in delivery order. A null means that <see cref="LoadAsync"/> is needed to continue.</summary>
+    /// <param name="next">The tail's next message number. Later messages are left out, as in <see cref="ReadySearch"/>.</param>
+    internal IEnumerable<VersionedDelivery?> InOrder(long next) =>
+        IsEmpty ? [] : Listed(next).Select(name => _cached[name]).Concat(_unlisted.Count > 0 ? [null] : []);
+
+    /// <summary>Reads the next delivery records, and first lists the next segment if no cached retry before it lacks its record.</summary>
+    internal async Task LoadAsync(QueueReader reader, QueueTree tree, long next, CancellationToken cancellationToken)
+    {
+        IEnumerable<MessageName> WithoutRecord() => Listed(next).Where(name => _cached[name] is null);
+
+        if (_unlisted.Count > 0 && !WithoutRecord().Any())
+        {
+            SegmentName segment = _unlisted.MinBy(RankOf);
+            MessageName[] listed = await reader.ListAsync(QueueFolder.Retryable, segment, cancellationToken);
+            await ttls.ObserveAsync(tree, listed, cancellationToken);
+            Array.ForEach(listed, name => _cached.TryAdd(name, null));
+            _unlisted.Remove(segment);
+        }
+
+        MessageName[] names = [.. WithoutRecord().Take(RecordsAtOnce)];
+        IEnumerable<VersionedDelivery> found = await reader.ReadDeliveriesAsync(names, cancellationToken);
+        Array.ForEach(names, name => _cached.Remove(name));
+        foreach (VersionedDelivery retry in found.Where(delivery => delivery.Record.MarkerFolder == QueueFolder.Retryable))
+        {
+            _cached[retry.Name] = retry;
+        }
+    }
+
+    /// <summary>Records that a message of this priority, which need not be a retry, has been leased.</summary>
+    internal void OnLeased(ReadyMessage message, long next)
+    {
+        AreNext = !message.IsRetry;
+        if (message.IsRetry)
+        {
+            _cached.Remove(message.Name);
+            long end = RankOf(message.Name.Number).IsInNextRound ? next : _round.End;
+            _round = IsEmpty ? default : (message.Name.Number + 1, end);
+        }
+    }
+
+    /// <summary>The unexpired cached retries that come before every unlisted segment, in delivery order.</summary>
+    private IEnumerable<MessageName> Listed(long next)
+    {
+        long now = ttls.Now;
+        (bool, long) limit = _unlisted.Count > 0 ? _unlisted.Min(RankOf) : (true, long.MaxValue);
+        return _cached
+            .Keys.Where(name => name.Number < next && !name.HasExpired(now) && RankOf(name.Number).CompareTo(limit) < 0)
+            .OrderBy(name => RankOf(name.Number));
+    }
+
+    /// <summary>The sort key of the delivery order.</summary>
+    private (bool IsInNextRound, long Number) RankOf(long number) => (number < _round.From || number >= _round.End, number);
+
+    /// <summary>The lowest sort key that a message in the segment can have.</summary>
+    private (bool IsInNextRound, long Number) RankOf(SegmentName segment)
+    {
+        bool roundContinuesInside = _round.From < _round.End && _round.From / SegmentName.Size == segment.Index;
+        return RankOf(roundContinuesInside ? _round.From : segment.End - SegmentName.Size);
+    }
+}
