@@ -86,6 +86,10 @@ public partial class Elections
                     Log.Elected(_logger, name, leadership.Term);
                     return await leadership.RunAsync(stop => work(leadership, stop), cancellationToken).ConfigureAwait(false);
                 }
+                catch (LeaseLostException e) when (leadership.Lease.IsGivenUp && e.InnerException is null or OperationCanceledException)
+                {
+                    // The application has disposed the handle or the client, which needs no warning.
+                }
                 catch (LeaseLostException e) when (leadership.WasLost)
                 {
                     Log.Lost(_logger, e.InnerException is OperationCanceledException ? null : e.InnerException, name, leadership.Term);

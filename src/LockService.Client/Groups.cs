@@ -117,6 +117,8 @@ public class MemberHandle : LeaseHandle
     public MemberHandle(long fencingToken, CancellationToken lost = default)
         : base(fencingToken, lost) { }
 
+    private protected override bool HasConcurrentFunctions => true;
+
     /// <summary>
     /// Runs a function for each partition assigned to this member, until cancelled or until the membership is lost. Each partition has one
     /// owner at a time: on a rebalance its token is cancelled, and it moves only after the function has ended.
@@ -138,9 +140,8 @@ public class MemberHandle : LeaseHandle
     )
     {
         ArgumentNullException.ThrowIfNull(work);
-        await new PartitionWorker(Leases.Calls, $"{_path}/assignment", Lease, partitions, work)
-            .RunAsync(cancellationToken)
-            .ConfigureAwait(false);
+        var worker = new PartitionWorker(Leases.Calls, $"{_path}/assignment", Lease, partitions, work);
+        await TrackAsync(() => worker.RunAsync(cancellationToken)).ConfigureAwait(false);
         // The caller may keep only this task, and a collected handle would no longer be renewed.
         GC.KeepAlive(this);
     }

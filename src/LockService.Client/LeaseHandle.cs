@@ -18,11 +18,18 @@ namespace LockService.Client;
 public abstract class LeaseHandle : IAsyncDisposable
 {
     private readonly LeaseService? _leases;
+
+    /// <summary>Counts the handle in <see cref="LeaseService.Work"/> until it is released.</summary>
+    private readonly IDisposable? _scope;
+
+    /// <summary>The functions that the client has started under this lease.</summary>
+    private readonly WaitGroup _functions = new();
     private int _released;
 
     private protected LeaseHandle(LeaseService leases, Lease lease, long fencingToken, TimeSpan ttl)
     {
         (_leases, Lease, FencingToken) = (leases, lease, fencingToken);
+        _scope = leases.Work.Add();
         leases.Keep(lease, ttl, this);
     }
 
@@ -51,7 +58,8 @@ public abstract class LeaseHandle : IAsyncDisposable
     public string LeaseId => Lease.Id;
 
     /// <summary>
-    /// Cancelled when the lease is revoked, or is about to expire because renewals have failed. Disposing the handle does not cancel it.
+    /// Cancelled when the lease is revoked, when it is about to expire because renewals have failed, and when the client is disposed.
+    /// Disposing the handle cancels it only to stop a function that the client runs under the lease.
     /// </summary>
     [JsonIgnore]
     public CancellationToken Lost
@@ -77,7 +85,10 @@ public abstract class LeaseHandle : IAsyncDisposable
     internal Lease Lease { get; }
 
     /// <summary>Whether the lease was lost, as opposed to released by its holder.</summary>
-    internal bool WasLost => _released == 0 && !Lease.IsHeld;
+    internal bool WasLost => Lease.IsGivenUp || (_released == 0 && !Lease.IsHeld);
+
+    /// <summary>Whether several functions run under the lease at a time, so that none of them can speak for the others.</summary>
+    private protected virtual bool HasConcurrentFunctions => false;
 
     /// <exception cref="NotSupportedException">The handle was created for a unit test.</exception>
     private protected LeaseService Leases =>
@@ -97,11 +108,22 @@ public abstract class LeaseHandle : IAsyncDisposable
     }
 
     /// <summary>Releases the lease. Never throws: if the service is unavailable, the failure is logged and the lease expires.</summary>
+    /// <remarks>
+    /// If the client is running a function under the lease, as in <c>ShareWorkAsync</c>, that function is cancelled, and the lease is released
+    /// when it has returned. This method waits up to 5 s for that. A function under a lock or a leader's function may release its own lease.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _released, 1) == 0 && _leases is not null)
+        Task returned = _functions.WhenIdle();
+        if (returned.IsCompleted || _released != 0 || (_functions.IncludesCaller && !HasConcurrentFunctions))
         {
-            await _leases.ReleaseAsync(Lease).ConfigureAwait(false);
+            await ReleaseAfterAsync(Task.CompletedTask).ConfigureAwait(false);
+        }
+        else
+        {
+            Lease.GiveUp();
+            TimeSpan limit = _functions.IncludesCaller ? TimeSpan.Zero : LeaseService.MaxStopTime;
+            await ReleaseAfterAsync(returned).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         GC.SuppressFinalize(this);
@@ -118,8 +140,8 @@ public abstract class LeaseHandle : IAsyncDisposable
         T result;
         try
         {
-            Task<T> running = work(stop.Token);
-            await Callbacks.AwaitAsync(running).ConfigureAwait(false);
+            Task<T> running = null!;
+            await TrackAsync(() => running = work(stop.Token)).ConfigureAwait(false);
             result = await running.ConfigureAwait(false);
         }
         catch (Exception e) when (WasLost && e is not LeaseLostException)
@@ -136,6 +158,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         if (Interlocked.Exchange(ref _released, 1) == 0)
         {
             _leases?.Abandon(Lease);
+            _scope?.Dispose();
         }
     }
 
@@ -144,6 +167,15 @@ public abstract class LeaseHandle : IAsyncDisposable
     {
         _released = 1;
         Leases.Forget(Lease);
+        _scope?.Dispose();
+    }
+
+    /// <summary>Runs a function, for whose end the disposal of this handle or of the client waits.</summary>
+    private protected async Task TrackAsync(Func<Task> function)
+    {
+        using IDisposable? forClient = _leases?.Work.Enter();
+        using IDisposable forHandle = _functions.Enter();
+        await Callbacks.AwaitAsync(function()).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease with a request other than a plain release.</summary>
@@ -155,7 +187,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         Lease.BeginPendingRelease();
         try
         {
-            CallResult result = await Leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+            CallResult result = await Leases.Calls.SendAsync(call with { ServesLease = true }, cancellationToken).ConfigureAwait(false);
             if (!result.SucceededUnless(ErrorCodes.LeaseLost))
             {
                 if (_released == 0)
@@ -176,6 +208,18 @@ public abstract class LeaseHandle : IAsyncDisposable
         finally
         {
             Lease.EndPendingRelease();
+        }
+    }
+
+    private async Task ReleaseAfterAsync(Task work)
+    {
+        await work.ConfigureAwait(false);
+        if (Interlocked.Exchange(ref _released, 1) == 0 && _leases is not null)
+        {
+            // The release begins before the scope ends, so that the client's disposal cannot miss both.
+            Task releasing = _leases.ReleaseAsync(Lease);
+            _scope?.Dispose();
+            await releasing.ConfigureAwait(false);
         }
     }
 }

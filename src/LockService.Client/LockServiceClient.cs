@@ -6,15 +6,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LockService.Client;
 
 /// <summary>
-/// The client for LockService. It is thread-safe; use one instance per process, so that all leases are renewed in one request. Disposing it
-/// releases every lease that it holds.
+/// The client for LockService. It is thread-safe; use one instance per process, so that all leases are renewed in one request. Up to 64 calls
+/// run at once, and the others queue in the client.
 /// </summary>
 public sealed class LockServiceClient : IAsyncDisposable
 {
     /// <summary>The name of the client's <c>ActivitySource</c> and <c>Meter</c>, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.</summary>
     public const string TelemetryName = ClientTelemetry.SourceName;
-
-    private readonly CancellationTokenSource _disposing = new();
 
     /// <summary>Creates a client, which connects on its first call.</summary>
     /// <param name="options">The service's URL and other settings. By default they come from environment variables.</param>
@@ -34,7 +32,7 @@ public sealed class LockServiceClient : IAsyncDisposable
         Semaphores = new Semaphores(Calls, Leases, events, options.Owner);
         Elections = new Elections(Calls, Leases, events, logger, options.Owner);
         Groups = new Groups(Calls, Leases, events);
-        Queues = new Queues(Calls, events, clock, logger, options, _disposing.Token);
+        Queues = new Queues(Leases, events, clock, logger, options);
         Counters = new Counters(Calls);
         RateLimits = new RateLimits(Calls);
         Once = new Once(Leases, options.Owner);
@@ -76,13 +74,16 @@ public sealed class LockServiceClient : IAsyncDisposable
 
     internal LeaseService Leases { get; }
 
-    /// <summary>Stops the consumers and returns their unfinished messages, releases all leases, and closes the connections.</summary>
+    /// <summary>
+    /// Asks all work to stop: cancels the tokens of handles and handlers, stops the consumers, and withdraws the requests for leases. Waits up
+    /// to 5 s for that work and up to 10 s for its releases, and then fails the remaining calls with <see cref="ObjectDisposedException"/>.
+    /// </summary>
+    /// <remarks>
+    /// A lease is renewed until its handle is disposed or its function returns, and is released only then, even if that is after this
+    /// method has returned. If the process exits first, the lease expires.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        // A host whose shutdown timeout is shorter than a consumer's stops waiting for the consumer and disposes the client. This is then
-        // the last chance to return the messages before the process exits.
-        await _disposing.CancelAsync().ConfigureAwait(false);
-        await Queues.WaitForConsumersAsync().ConfigureAwait(false);
         await Leases.DisposeAsync().ConfigureAwait(false);
         Calls.Dispose();
     }

@@ -7,7 +7,7 @@ namespace LockService.Client;
 /// <summary>The service's address, the credentials and the retry settings of a client.</summary>
 public sealed record LockServiceOptions
 {
-    /// <summary>The environment variable for the service's URL.</summary>
+    /// <summary>The environment variable for the service's URL, or a comma-separated list of its instances' URLs.</summary>
     public const string UrlVariable = "LOCKSERVICE_URL";
 
     /// <summary>The environment variable for the API key.</summary>
@@ -16,8 +16,17 @@ public sealed record LockServiceOptions
     /// <summary>The environment variable for a file that contains the API key. Used only if <see cref="KeyVariable"/> is not set.</summary>
     public const string KeyFileVariable = "LOCKSERVICE_KEY_FILE";
 
-    /// <summary>The service's base URL, which may have a path. Default: <c>LOCKSERVICE_URL</c>, or <c>http://127.0.0.1:8080</c>.</summary>
-    public Uri Url { get; set; } = new(Variable(UrlVariable) ?? "http://127.0.0.1:8080", UriKind.RelativeOrAbsolute);
+    private readonly string? _urlVariable = Variable(UrlVariable);
+    private readonly Uri _defaultUrl;
+
+    /// <summary>Creates the default options, which come from environment variables.</summary>
+    public LockServiceOptions() => Url = _defaultUrl = ParseUrls(_urlVariable).FirstOrDefault() ?? new Uri("http://127.0.0.1:8080");
+
+    /// <summary>
+    /// The service's base URL, which may have a path. Default: the first URL in <c>LOCKSERVICE_URL</c>, or <c>http://127.0.0.1:8080</c>. Unless
+    /// you set this property, the client also uses the variable's other URLs.
+    /// </summary>
+    public Uri Url { get; set; }
 
     /// <summary>
     /// The base URLs of further instances, if there is no load balancer. The client sends all requests for one resource to the same
@@ -82,10 +91,13 @@ public sealed record LockServiceOptions
     public HttpMessageHandler? Handler { get; set; }
 
     /// <summary>
-    /// Serializes and deserializes message bodies. Default: null, for <see cref="JsonSerializerDefaults.Web"/> (camelCase). A trimmed or
-    /// Native AOT application passes the <c>Options</c> of its <see cref="JsonSerializerContext"/>.
+    /// Serializes and deserializes message bodies. Default: null, for <see cref="JsonSerializerDefaults.Web"/> (camelCase) with
+    /// public fields. A trimmed or Native AOT application passes the <c>Options</c> of its <see cref="JsonSerializerContext"/>.
     /// </summary>
     public JsonSerializerOptions? SerializerOptions { get; set; }
+
+    /// <summary>An application that chooses its own URL must not fail over to the instances in the variable, which may be another service.</summary>
+    internal Uri[] AllUrls => ReferenceEquals(Url, _defaultUrl) ? [Url, .. ParseUrls(_urlVariable).Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
 
     /// <summary>Describes the options for logs, with the API key redacted.</summary>
     public override string ToString()
@@ -97,7 +109,7 @@ public sealed record LockServiceOptions
 
     internal void ThrowIfInvalid()
     {
-        foreach (Uri url in OtherUrls.Prepend(Url))
+        foreach (Uri url in AllUrls)
         {
             if (url is not { IsAbsoluteUri: true, Scheme: "http" or "https" })
             {
@@ -113,6 +125,14 @@ public sealed record LockServiceOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(RetryTimeout, TimeSpan.FromSeconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(RetryTimeout, TimeSpan.FromHours(1));
     }
+
+    /// <summary>Splits a comma-separated list. <see cref="ThrowIfInvalid"/> checks the schemes.</summary>
+    /// <exception cref="UriFormatException">An item is not a URL.</exception>
+    internal static Uri[] ParseUrls(string? list) =>
+        Array.ConvertAll(
+            (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            url => new Uri(url, UriKind.RelativeOrAbsolute)
+        );
 
     internal static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

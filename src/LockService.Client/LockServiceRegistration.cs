@@ -15,7 +15,7 @@ public static class LockServiceRegistration
 
     /// <summary>
     /// Registers one <see cref="LockServiceClient"/>, its parts (<see cref="Locks"/>, <see cref="Queues"/> and so on) and the
-    /// DistributedLock providers as singletons. A graceful shutdown releases all leases.
+    /// DistributedLock providers as singletons. A graceful shutdown disposes the client, which asks all work to stop.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets options. By default they come from environment variables.</param>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
@@ -20,25 +19,23 @@ public class Queues
     private readonly ILogger _logger = null!;
     private readonly string _owner = null!;
     private readonly JsonSerializerOptions _json = MessageJson.Default;
-    private readonly ConcurrentDictionary<Task, bool> _consumers = new();
-    private readonly CancellationToken _disposing;
+    private readonly LeaseService _leases = null!;
 
     /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Queues() { }
 
     internal Queues(
-        ServiceCaller calls,
+        LeaseService leases,
         EventStream events,
         TimeProvider clock,
         ILogger logger,
-        LockServiceOptions options,
-        CancellationToken disposing
+        LockServiceOptions options
     )
     {
-        _disposing = disposing;
-        (_calls, _events, _clock, _logger, _owner) = (calls, events, clock, logger, options.Owner);
-        _json = MessageJson.WithResolver(options.SerializerOptions);
-        Messages = new QueueMessages(calls);
+        _leases = leases;
+        (_calls, _events, _clock, _logger, _owner) = (leases.Calls, events, clock, logger, options.Owner);
+        _json = MessageJson.Prepare(options.SerializerOptions);
+        Messages = new QueueMessages(_calls);
     }
 
     /// <summary>Administration of messages: list, reschedule, remove, redrive and purge.</summary>
@@ -51,6 +48,7 @@ public class Queues
     /// <param name="cancellationToken">Stops waiting for the response. The message may have been enqueued.</param>
     /// <returns>The message's id, and whether it was dropped as a duplicate.</returns>
     /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
+    /// <exception cref="NotSupportedException">JSON would not preserve the body. Nothing was sent.</exception>
     public Task<EnqueueResult> EnqueueAsync<T>(string queue, T body, CancellationToken cancellationToken = default) =>
         EnqueueAsync(queue, body, new EnqueueOptions(), cancellationToken);
 
@@ -58,6 +56,7 @@ public class Queues
     /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
     /// <returns>The message's id, and whether it was dropped as a duplicate.</returns>
     /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
+    /// <exception cref="NotSupportedException">JSON would not preserve the body. Nothing was sent.</exception>
     public virtual async Task<EnqueueResult> EnqueueAsync<T>(
         string queue,
         T body,
@@ -111,7 +110,7 @@ public class Queues
     /// </param>
     /// <param name="options">The concurrency, the lease and the retry delay.</param>
     /// <param name="cancellationToken">
-    /// Stops dequeuing. The task completes normally once the running handlers have finished, or their messages have been returned.
+    /// Stops dequeuing. The task completes normally once the running handlers have finished, at most 8 s after the shutdown timeout.
     /// </param>
     /// <exception cref="LockServiceException">The service rejected the request, for example for lack of a permission.</exception>
     public virtual Task ConsumeAsync<T>(
@@ -151,13 +150,9 @@ public class Queues
     {
         options ??= new ConsumerOptions();
         options.ThrowIfInvalid();
-        var consumer = new QueueConsumer(_calls, ResourcePath.Of("queues", queue), handler, options, _owner, _clock, _logger);
-        return RunConsumerAsync(consumer, cancellationToken);
+        var consumer = new QueueConsumer(_leases, ResourcePath.Of("queues", queue), handler, options, _owner, _clock, _logger);
+        return consumer.RunAsync(cancellationToken);
     }
-
-    /// <summary>Waits until every consumer has stopped and settled its messages.</summary>
-    internal async Task WaitForConsumersAsync() =>
-        await Task.WhenAll(_consumers.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Replaces a queue's settings, creating the queue if necessary. Omitted settings return to their defaults.</summary>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
@@ -205,21 +200,6 @@ public class Queues
             page => new(page.Items, page.Next, page.Prefixes),
             cancellationToken
         );
-
-    private async Task RunConsumerAsync(QueueConsumer consumer, CancellationToken cancellationToken)
-    {
-        ObjectDisposedException.ThrowIf(_disposing.IsCancellationRequested, typeof(LockServiceClient));
-        Task running = consumer.RunAsync(cancellationToken, _disposing);
-        _consumers[running] = true;
-        try
-        {
-            await running.ConfigureAwait(false);
-        }
-        finally
-        {
-            _consumers.TryRemove(running, out _);
-        }
-    }
 
     private async Task<QueueReply> ChangeAsync(string queue, string verb, string? reason, CancellationToken cancellationToken)
     {
@@ -285,8 +265,8 @@ public sealed record ConsumerOptions
     public TimeSpan? RetryDelay { get; init; }
 
     /// <summary>
-    /// How long running handlers may continue once the consumer is cancelled. Their tokens are then cancelled, and their messages are
-    /// returned to the queue within 3 s. Default 20 s. Range 0 to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/>.
+    /// How long running handlers may continue once the consumer is cancelled. Their tokens are then cancelled, and each message is
+    /// returned when its handler ends. Default 20 s. Range 0 to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/>.
     /// </summary>
     public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(20);
 

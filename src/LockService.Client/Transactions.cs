@@ -18,7 +18,10 @@ public class Transactions
 
     internal Transactions(LeaseService leases) => _leases = leases;
 
-    /// <summary>Runs a transaction exactly once. If it releases a lease of this client, the handle counts as released, not lost.</summary>
+    /// <summary>
+    /// Runs a transaction exactly once. If it releases a lease of this client or acknowledges the message of one of its handlers, that lease
+    /// counts as ended, not lost.
+    /// </summary>
     /// <remarks>If the call is cancelled or its outcome is unknown, the leases that it may have released count as lost.</remarks>
     /// <returns>Whether the conditions held, and the result of each operation.</returns>
     /// <exception cref="LockServiceException">
@@ -29,41 +32,36 @@ public class Transactions
         ArgumentNullException.ThrowIfNull(request);
         cancellationToken.ThrowIfCancellationRequested();
         Call call = Call.Post("/v1/transactions", request);
-        List<LeaseHandle> releasedByThen = ReleasedBy(request.Then);
-        List<LeaseHandle> releasedByElse = ReleasedBy(request.Else);
-        List<LeaseHandle> pending = [.. releasedByThen, .. releasedByElse];
-        pending.ForEach(handle => handle.Lease.BeginPendingRelease());
+        List<HeldLease> releasedByThen = ReleasedBy(request.Then);
+        List<HeldLease> releasedByElse = ReleasedBy(request.Else);
+        List<HeldLease> pending = [.. releasedByThen, .. releasedByElse];
+        pending.ForEach(held => held.Lease.BeginPendingRelease());
         try
         {
             CallResult result = await _leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
             TransactionReply reply = result.Read<TransactionReply>();
-            List<LeaseHandle> released = reply.Succeeded ? releasedByThen : releasedByElse;
-            released.ForEach(handle => handle.Forget());
+            List<HeldLease> released = reply.Succeeded ? releasedByThen : releasedByElse;
+            released.ForEach(held => held.Forget());
             return reply;
         }
         catch (Exception e)
         {
-            pending.ForEach(handle => handle.Lease.PendingReleaseFailed(e));
+            pending.ForEach(held => held.Lease.PendingReleaseFailed(e));
             throw;
         }
         finally
         {
-            pending.ForEach(handle => handle.Lease.EndPendingRelease());
+            pending.ForEach(held => held.Lease.EndPendingRelease());
         }
     }
 
-    /// <summary>Returns this client's leases that the operations release. Nulls are left for the service to validate.</summary>
-    private List<LeaseHandle> ReleasedBy(IReadOnlyList<TransactionOperationRequest?>? operations)
-    {
-        List<LeaseHandle> handles = [];
-        foreach (TransactionOperationRequest? operation in operations ?? [])
-        {
-            if (operation?.Release?.LeaseId is { } leaseId && _leases.Find(leaseId) is { } handle)
-            {
-                handles.Add(handle);
-            }
-        }
-
-        return handles;
-    }
+    /// <summary>Returns this client's leases that the operations end. Nulls are left for the service to validate.</summary>
+    private List<HeldLease> ReleasedBy(IReadOnlyList<TransactionOperationRequest?>? operations) =>
+        [
+            .. (operations ?? [])
+                .SelectMany(operation => (operation?.Ack?.LeaseIds ?? []).Append(operation?.Release?.LeaseId))
+                .OfType<string>()
+                .Select(_leases.Find)
+                .OfType<HeldLease>(),
+        ];
 }

@@ -1,6 +1,6 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LockService.Client.Tests;
@@ -13,15 +13,17 @@ internal sealed class FakeTimeClient : IAsyncDisposable
 
     internal FakeTimeClient(LockServiceOptions options)
     {
-        _calls = new ServiceCaller(options, Clock, NullLogger.Instance);
+        _calls = new ServiceCaller(options, Clock, Logger);
         var events = new EventStream(_calls, Clock);
-        _leases = new LeaseService(_calls, events, options.RetryTimeout, Clock, NullLogger.Instance);
+        _leases = new LeaseService(_calls, events, options.RetryTimeout, Clock, Logger);
         Locks = new Locks(_calls, _leases, events, options.Owner);
         Counters = new Counters(_calls);
-        Queues = new Queues(_calls, events, Clock, NullLogger.Instance, options, CancellationToken.None);
+        Queues = new Queues(_leases, events, Clock, Logger, options);
     }
 
     internal FakeTimeProvider Clock { get; } = new();
+
+    internal FakeLogger Logger { get; } = new();
 
     internal Locks Locks { get; }
 

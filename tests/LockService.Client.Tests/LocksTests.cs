@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using LockService.Client.Calls;
 using LockService.Contracts.Locks;
 using LockService.Testing;
 using Xunit;
@@ -44,14 +45,16 @@ public sealed class LocksTests(ServiceFixture service) : IClassFixture<ServiceFi
         LockServiceClient client = service.NewClient();
         LockHandle held = await client.Locks.AcquireAsync("outlived");
 
-        await client.DisposeAsync();
+        ValueTask disposal = client.DisposeAsync();
 
         Assert.True(held.Lost.IsCancellationRequested);
         Assert.False(held.IsHeld);
         await held.DisposeAsync();
+        await disposal;
     }
 
     [Fact]
+    [Trait("Category", "Integration")]
     public async Task A_handle_that_was_lost_can_be_disposed_after_its_client()
     {
         LockServiceClient client = service.NewClient();
@@ -100,6 +103,35 @@ public sealed class LocksTests(ServiceFixture service) : IClassFixture<ServiceFi
     }
 
     [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Wait_is_resent_after_nine_minutes_without_a_warning()
+    {
+        await using LockServiceClient holder = service.NewClient();
+        LockHandle held = await holder.Locks.AcquireAsync("resent");
+        using var network = new HttpMessageInvoker(DefaultHandler.Create(new LockServiceOptions()));
+        using var requests = new FakeService { Next = network.SendAsync };
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = service.Address, Handler = requests });
+        Task<LockHandle> waiting = client.Locks.AcquireAsync("resent", new() { Wait = Timeout.InfiniteTimeSpan, Ttl = TimeSpan.FromHours(1) });
+
+        client.Clock.Advance(TimeSpan.FromMinutes(9));
+        await Eventually.TrueAsync("the wait is resent", () => requests.Addresses.Count > 1);
+        await Eventually.TrueAsync("the resent wait is accepted, and resent in turn", () =>
+        {
+            client.Clock.Advance(TimeSpan.FromSeconds(10));
+            return requests.Addresses.Count > 2;
+        });
+        await held.DisposeAsync();
+        await Eventually.TrueAsync("the lock is granted", () =>
+        {
+            client.Clock.Advance(TimeSpan.FromSeconds(1));
+            return waiting.IsCompleted;
+        });
+
+        await using LockHandle next = await waiting;
+        Assert.Empty(client.Logger.Collector.GetSnapshot());
+    }
+
+    [Fact]
     public async Task Leases_of_one_client_are_renewed_in_batches()
     {
         using var renewals = new SeenRenewals();
@@ -118,6 +150,7 @@ public sealed class LocksTests(ServiceFixture service) : IClassFixture<ServiceFi
 
         Assert.InRange(renewals.Bodies.Count, 1, 7);
         Assert.All(held, handle => Assert.True(handle.IsHeld));
+        await Task.WhenAll(held.Select(handle => handle.DisposeAsync().AsTask()));
     }
 
     [Fact]

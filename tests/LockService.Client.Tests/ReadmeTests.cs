@@ -80,11 +80,12 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         async Task RunAsync()
         {
             await using LockHandle handle = await client.Locks.AcquireAsync("report", new() { Wait = TimeSpan.FromDays(1) });
-            if (await client.Counters.GetAsync(done) is null)
+            IncrementReply today = await client.Counters.IncrementAsync(done, new IncrementRequest { By = 0, TtlMs = 30 * 86_400_000L });
+            if (today.Value == 0)
             {
                 await WriteReportAsync(handle.FencingToken, handle.Lost);
                 handle.ThrowIfLost();
-                await client.Counters.IncrementAsync(done, new IncrementRequest { TtlMs = 2 * 86_400_000 });
+                await client.Counters.IncrementAsync(done);
             }
         }
 
@@ -204,8 +205,13 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             queues.ConsumeAsync<Mail>("emails", SendAsync, new ConsumerOptions { Concurrency = 4 }, stoppingToken);
 
-        private static async Task SendAsync(QueueMessage<Mail> message, CancellationToken cancellationToken) =>
-            await Console.Out.WriteLineAsync($"Sending to {message.Body.To}");
+        private static async Task SendAsync(QueueMessage<Mail> message, CancellationToken cancellationToken)
+        {
+            // A handler that hangs keeps its message, so limit its time.
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(TimeSpan.FromMinutes(1));
+            await Console.Out.WriteLineAsync($"Sending to {message.Body.To}".AsMemory(), timeout.Token);
+        }
     }
 
     private sealed class ReportWriter(Locks locks)

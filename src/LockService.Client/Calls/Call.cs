@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using LockService.Contracts;
 
 namespace LockService.Client.Calls;
@@ -31,6 +30,11 @@ internal sealed record Call(HttpMethod Method, string Path)
     internal bool EndsLease { get; private init; }
 
     /// <summary>
+    /// Whether the call extends, ends or withdraws a lease. It never queues behind other calls, and is sent even after the client's disposal.
+    /// </summary>
+    internal bool ServesLease { get; init; }
+
+    /// <summary>
     /// How long the call may wait at the service, which can be longer than <see cref="MaxWait"/>. A read sends it as <c>waitMs</c>. The body of
     /// a write must not change under its idempotency key, so the <c>Prefer</c> header shortens the wait of a retry.
     /// </summary>
@@ -48,7 +52,7 @@ internal sealed record Call(HttpMethod Method, string Path)
     internal static Call Post<T>(string path, T body, TimeSpan wait = default) =>
         Change(HttpMethod.Post, path) with
         {
-            Body = JsonSerializer.SerializeToUtf8Bytes(body, ContractJson.Of<T>()),
+            Body = RequestJson.Serialize(body),
             Wait = wait,
         };
 
@@ -56,7 +60,10 @@ internal sealed record Call(HttpMethod Method, string Path)
     internal static Call Idempotent<T>(string path, T body) => Post(path, body) with { Key = null };
 
     /// <summary>Creates a release, an ack or a nack.</summary>
-    internal static Call EndLease<T>(string path, T body) => Idempotent(path, body) with { EndsLease = true };
+    internal static Call EndLease<T>(string path, T body) => Idempotent(path, body) with { EndsLease = true, ServesLease = true };
+
+    /// <summary>Returns the retry that withdraws this call: with the same idempotency key and no wait, it ends the wait at the service.</summary>
+    internal Call ToWithdrawal() => this with { Wait = TimeSpan.Zero, ServesLease = true };
 
     /// <param name="instance">The base URL.</param>
     /// <param name="onSending">Called when a write begins to be sent.</param>

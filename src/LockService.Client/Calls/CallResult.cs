@@ -30,6 +30,9 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     /// <summary>Whether the client ended the attempt because the instance was silent.</summary>
     internal bool HasTimedOut { get; init; }
 
+    /// <summary>Whether the attempt was not sent because the process has no file descriptor left.</summary>
+    internal bool IsOutOfFiles { get; init; }
+
     /// <summary>Whether a conditional read found no change, so that there is no body.</summary>
     internal bool IsNotModified { get; private init; }
 

@@ -43,6 +43,12 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
             {
                 // Another request replaced the handler before this one was sent.
             }
+            catch (ObjectDisposedException)
+            {
+                // Work that outlasts the client still renews and releases its lease, on connections that are not kept.
+                using var temporary = new HttpMessageInvoker(createHandler(generation));
+                return await temporary.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 

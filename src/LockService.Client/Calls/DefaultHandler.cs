@@ -38,6 +38,9 @@ internal static class DefaultHandler
             Proxy = new LoopbackBypassProxy(HttpClient.DefaultProxy),
             ConnectCallback = (context, cancellationToken) => ConnectAsync(context.DnsEndPoint, generation, cancellationToken),
             SslOptions = tls,
+
+            // A response is abandoned only to end a wait. Draining it would keep the request in progress at the service for 2 s.
+            MaxResponseDrainSize = 0,
         });
 
     /// <summary>
@@ -74,8 +77,22 @@ internal static class DefaultHandler
     {
         IPAddress[] addresses = IPAddress.TryParse(host.Host, out IPAddress? literal)
             ? [literal]
-            : await Dns.GetHostAddressesAsync(host.Host, cancellationToken).ConfigureAwait(false);
+            : await ResolveAsync(host.Host, cancellationToken).ConfigureAwait(false);
         return await ConnectAsync(addresses, host.Port, generation, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
+        }
+        catch (SocketException)
+        {
+            // Without a file descriptor, the resolver reports a misleading error. Opening a socket then throws the real one.
+            new Socket(SocketType.Stream, ProtocolType.Tcp).Dispose();
+            throw;
+        }
     }
 
     private static async ValueTask<Stream> ConnectAsync(IPEndPoint address, CancellationToken cancellationToken)

@@ -1,9 +1,9 @@
 namespace LockService.Client.Calls;
 
-/// <summary>Cancels one attempt when it has made no progress for some time, or when one of the tokens is cancelled.</summary>
-internal sealed class InactivityTimeout(params CancellationToken[] cancellationTokens) : IDisposable
+/// <summary>Cancels one attempt when it has made no progress for some time, or when the token is cancelled.</summary>
+internal sealed class InactivityTimeout(CancellationToken cancellationToken) : IDisposable
 {
-    private readonly CancellationTokenSource _source = CancellationTokenSource.CreateLinkedTokenSource(cancellationTokens);
+    private readonly CancellationTokenSource _source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
     internal CancellationToken Token => _source.Token;
 

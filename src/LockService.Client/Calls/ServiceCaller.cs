@@ -36,8 +36,9 @@ internal sealed partial class ServiceCaller : IDisposable
     private readonly HttpMessageHandler? _ownHandler;
     private readonly HttpClient _http;
 
-    /// <summary>Disposing an <see cref="HttpClient"/> does not abort a response that has begun, such as a waiter's heartbeats.</summary>
+    /// <summary>Ends all calls except those that serve a lease.</summary>
     private readonly CancellationTokenSource _disposed = new();
+    private readonly CallQueue _queue;
     private readonly Instances _instances;
     private readonly TimeSpan _retryTimeout;
     private readonly TimeProvider _clock;
@@ -52,7 +53,8 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
-        _instances = new Instances([options.Url, .. options.OtherUrls], clock);
+        _instances = new Instances(options.AllUrls, clock);
+        _queue = new CallQueue(clock);
     }
 
     /// <summary>Sends a request and retries transient failures until the deadline of its <see cref="RetrySchedule"/>.</summary>
@@ -101,16 +103,14 @@ internal sealed partial class ServiceCaller : IDisposable
         }
     }
 
-    /// <summary>
-    /// Withdraws a cancelled call: a retry with the same idempotency key and no wait ends its wait at the service. Takes at most 2 s.
-    /// </summary>
+    /// <summary>Withdraws a cancelled call. Takes at most 2 s.</summary>
     /// <returns>The response if the call has taken effect; null if it has not, or if the service is unavailable.</returns>
     internal async Task<CallResult?> TryWithdrawAsync(Call call)
     {
         using var limit = new CancellationTokenSource(s_withdrawalTime, _clock);
         try
         {
-            CallResult result = await SendAsync(call with { Wait = TimeSpan.Zero }, limit.Token).ConfigureAwait(false);
+            CallResult result = await SendAsync(call.ToWithdrawal(), limit.Token).ConfigureAwait(false);
             return result.Problem is null ? result : null;
         }
         catch (OperationCanceledException)
@@ -130,7 +130,7 @@ internal sealed partial class ServiceCaller : IDisposable
         _instances.SetDeadline(target, dueAt);
         try
         {
-            return (await SendAttemptAsync(call, target, mayShare: false, MaxSilence, cancellationToken).ConfigureAwait(false))!;
+            return (await SendAttemptAsync(call, target, turn: null, MaxSilence, cancellationToken).ConfigureAwait(false))!;
         }
         finally
         {
@@ -173,6 +173,7 @@ internal sealed partial class ServiceCaller : IDisposable
         CancellationToken cancellationToken
     )
     {
+        ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, typeof(LockServiceClient));
         Target target = _instances.Select(path);
         Call call = Call.Get(path) with { Header = string.IsNullOrEmpty(lastEventId) ? null : ("Last-Event-ID", lastEventId) };
         using HttpRequestMessage request = call.ToRequest(target.Instance, onSending: () => { });
@@ -197,7 +198,7 @@ internal sealed partial class ServiceCaller : IDisposable
         catch (Exception e) when (IsNetworkFailure(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            failed = new CallResult(0, Unreachable(target.Instance, e), []);
+            failed = new CallResult(0, Unreachable(target.Instance, e), []) { IsOutOfFiles = IsOutOfFiles(e) };
         }
 
         if (!failed.IsTransient)
@@ -206,7 +207,7 @@ internal sealed partial class ServiceCaller : IDisposable
         }
 
         WarnOfRetry(failed.Problem!, "until cancelled");
-        if (failed.IsInstanceUnavailable)
+        if (failed.IsInstanceUnavailable && !failed.IsOutOfFiles)
         {
             _instances.RecordFailure(target);
         }
@@ -231,9 +232,9 @@ internal sealed partial class ServiceCaller : IDisposable
     )
         where TItem : class => new(delimiter => ReadPagesAsync(path, prefix, delimiter, split, cancellationToken));
 
+    /// <summary>Fails all calls and closes the connections. Leases can still be renewed and released, for work that is still running.</summary>
     public void Dispose()
     {
-        _http.Dispose();
         _disposed.Cancel();
         _ownHandler?.Dispose();
     }
@@ -264,19 +265,36 @@ internal sealed partial class ServiceCaller : IDisposable
 
     private async Task<CallResult> SendAsync(Call call, TimeSpan retryTimeout, CancellationToken cancellationToken)
     {
-        var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), call.Wait, retryTimeout);
-        bool mayShare = call.Body is { Length: <= MaxSharedBodyBytes };
+        CancellationToken disposed = call.ServesLease ? CancellationToken.None : _disposed.Token;
+        ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(LockServiceClient));
+        using var stop = new LinkedCancellation(cancellationToken, disposed);
+        try
+        {
+            using Turn? turn = await _queue.EnterAsync(call, retryTimeout, stop.Token).ConfigureAwait(false);
+            return turn is null
+                ? new CallResult(0, _queue.Unavailable, [])
+                : await SendWithRetriesAsync(call, turn, retryTimeout, stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e)
+        {
+            throw stop.Translate(e);
+        }
+    }
+
+    private async Task<CallResult> SendWithRetriesAsync(Call call, Turn turn, TimeSpan retryTimeout, CancellationToken cancellationToken)
+    {
+        var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), turn.Wait, turn.RetryTimeout);
         bool mayHaveBeenApplied = false;
         int instanceFailures = 0;
         CallResult? reported = null;
-        for (TimeSpan wait = call.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
+        for (TimeSpan wait = turn.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
         {
             TimeSpan maxSilence = Durations.Min(MaxSilence, wait + Durations.Max(schedule.Remaining, s_minSilence));
             CallResult? result;
             try
             {
                 Target target = _instances.Select(call.Route ?? call.Path);
-                result = await SendAttemptAsync(call with { Wait = wait }, target, mayShare, maxSilence, cancellationToken)
+                result = await SendAttemptAsync(call with { Wait = wait }, target, turn, maxSilence, cancellationToken)
                     .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reported is not null)
@@ -298,7 +316,7 @@ internal sealed partial class ServiceCaller : IDisposable
 
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
             bool wasCutShort = result.HasTimedOut && maxSilence < MaxSilence;
-            reported = wasCutShort ? reported ?? result : result;
+            reported = wasCutShort || (result.IsOutOfFiles && mayHaveBeenApplied) ? reported ?? result : result;
             instanceFailures += result.IsInstanceUnavailable ? 1 : 0;
             bool hasUntriedInstance = result.IsInstanceUnavailable && instanceFailures % _instances.Count != 0;
             if (!result.IsTransient || schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
@@ -306,7 +324,12 @@ internal sealed partial class ServiceCaller : IDisposable
                 break;
             }
 
-            WarnOfRetry(reported.Problem!, DescribeRetries(call, retryTimeout));
+            // A resend can arrive before the service has noticed that the previous attempt was closed. That is no fault.
+            if (result.Problem!.Code != ErrorCodes.IdempotencyInProgress)
+            {
+                WarnOfRetry(reported.Problem!, DescribeRetries(call, retryTimeout));
+            }
+
             await DelayAfterAsync(reported, delay, cancellationToken).ConfigureAwait(false);
         }
 
@@ -329,19 +352,19 @@ internal sealed partial class ServiceCaller : IDisposable
 
     /// <param name="call">The request.</param>
     /// <param name="target">The instance, against which a failure counts.</param>
-    /// <param name="mayShare">Whether the request may share an HTTP/2 connection with other requests.</param>
+    /// <param name="turn">The call's turn; null for a request that must not queue, not even for a shared HTTP/2 connection.</param>
     /// <param name="maxSilence">How long the attempt may be inactive before its response begins.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>Null if the request is still waiting and must be resent now (<see cref="s_resendAfter"/>).</returns>
     private async Task<CallResult?> SendAttemptAsync(
         Call call,
         Target target,
-        bool mayShare,
+        Turn? turn,
         TimeSpan maxSilence,
         CancellationToken cancellationToken
     )
     {
-        using var timeout = new InactivityTimeout(cancellationToken, _disposed.Token);
+        using var timeout = new InactivityTimeout(cancellationToken);
         timeout.Restart(maxSilence);
         long sentAt = _clock.GetTimestamp();
         bool hasStartedSending = false;
@@ -349,9 +372,15 @@ internal sealed partial class ServiceCaller : IDisposable
         try
         {
             using HttpRequestMessage request = call.ToRequest(target.Instance, OnSending);
-            request.Options.Set(ConnectionPool.MayShareConnection, mayShare);
+            request.Options.Set(ConnectionPool.MayShareConnection, turn is not null && call.Body is { Length: <= MaxSharedBodyBytes });
             using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
             hasStartedSending = true;
+            if (call.Wait > TimeSpan.Zero && HeartbeatResponse.Matches(response))
+            {
+                _queue.RecordResponse();
+                turn?.Dispose();
+            }
+
             Stream stream = await response.Content.ReadAsStreamAsync(timeout.Token).ConfigureAwait(false);
             var body = new ArrayBufferWriter<byte>();
             int count;
@@ -376,10 +405,12 @@ internal sealed partial class ServiceCaller : IDisposable
             {
                 WasInterrupted = hasStartedSending || !CanPrecedeSending(e),
                 HasTimedOut = e is OperationCanceledException,
+                IsOutOfFiles = IsOutOfFiles(e),
             };
-            if (e is TokenUnavailableException)
+            if (e is TokenUnavailableException || result.IsOutOfFiles)
             {
-                // The application's token provider failed, which is no evidence against the instance.
+                // The failure is in this process, and is no evidence against the instance.
+                _queue.RecordFailure(result.Problem!);
                 return result;
             }
         }
@@ -387,6 +418,11 @@ internal sealed partial class ServiceCaller : IDisposable
         if (result.IsInstanceUnavailable)
         {
             _instances.RecordFailure(target);
+            _queue.RecordFailure(result.Problem!);
+        }
+        else
+        {
+            _queue.RecordResponse();
         }
 
         return result;
@@ -412,6 +448,9 @@ internal sealed partial class ServiceCaller : IDisposable
                 or HttpRequestError.NameResolutionError
                 or HttpRequestError.SecureConnectionError
                 or HttpRequestError.ProxyTunnelError;
+
+    private static bool IsOutOfFiles(Exception e) =>
+        e.GetBaseException() is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets };
 
     /// <summary>A caller whose deadline ends during an outage needs to know why the call took so long.</summary>
     private static TaskCanceledException CancelledAfter(CallResult failed, CancellationToken cancellationToken) =>
@@ -469,6 +508,7 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             OperationCanceledException => "the request timed out",
             TokenUnavailableException => failure.Message.TrimEnd('.'),
+            _ when IsOutOfFiles(failure) => "this process has too many open files, so nothing was sent. Raise its limit (ulimit -n)",
             _ => failure.GetBaseException().Message.TrimEnd('.'),
         };
         return new Problem

@@ -18,6 +18,7 @@ internal sealed class Lease : IDisposable
     private readonly CancellationTokenSource _disposed = new();
     private volatile bool _isLost;
     private volatile bool _isDisposed;
+    private volatile bool _isGivenUp;
     private bool _isRenewalRejected;
     private int _pendingReleases;
     private long _expiry;
@@ -72,6 +73,12 @@ internal sealed class Lease : IDisposable
         }
     }
 
+    /// <summary>Whether the lease was held until <see cref="GiveUp"/>.</summary>
+    internal bool IsGivenUp => _isGivenUp;
+
+    /// <summary>Whether the lease is held, or was given up and may still exist at the service.</summary>
+    internal bool NeedsRenewal => IsHeld || (_isGivenUp && !_isRenewalRejected && Remaining > TimeSpan.Zero);
+
     /// <summary>Starts measuring the hold time.</summary>
     /// <param name="kind">The value of <see cref="ClientTelemetry.KindTag"/>.</param>
     internal void BeginHold(string kind)
@@ -87,7 +94,7 @@ internal sealed class Lease : IDisposable
     {
         lock (_gate)
         {
-            if (!_isLost && !HasEnded)
+            if ((!_isLost || _isGivenUp) && !HasEnded)
             {
                 Volatile.Write(ref _expiry, Math.Max(_expiry, ExpiryOf(countedFrom, duration)));
             }
@@ -172,9 +179,17 @@ internal sealed class Lease : IDisposable
         EndHold(isLost: true);
     }
 
-    /// <summary>Cancels <see cref="Lost"/> for a lease that this client gives up on purpose. Telemetry does not count it as lost.</summary>
+    /// <summary>
+    /// Asks the work to stop, by cancelling <see cref="Lost"/>. Renewals continue until the release, so that no other holder starts while the
+    /// work is still running. Telemetry does not count the lease as lost.
+    /// </summary>
     internal void GiveUp()
     {
+        if (IsHeld)
+        {
+            _isGivenUp = true;
+        }
+
         Dispose();
         Lose();
     }

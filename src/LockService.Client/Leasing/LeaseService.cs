@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using LockService.Client.Calls;
 using LockService.Contracts;
@@ -13,13 +14,16 @@ namespace LockService.Client.Leasing;
 /// <summary>Acquires, renews and releases leases of every kind.</summary>
 internal sealed partial class LeaseService : IAsyncDisposable
 {
+    /// <summary>How long disposal waits for work that it has asked to stop.</summary>
+    internal static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(5);
+
     /// <summary>A release is attempted for at least this long, even if the lease seems to have expired.</summary>
     private static readonly TimeSpan s_minReleaseTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long disposal waits for background cleanup: enough for one failover, but not for an outage.</summary>
+    /// <summary>How long disposal waits for <see cref="Cleanup"/>: enough for one failover, but not for an outage.</summary>
     private static readonly TimeSpan s_maxCleanupTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long an application's callback on <c>Lost</c> can delay the release of a lease that the client gives up.</summary>
+    /// <summary>How long an application's callback on <c>Lost</c> can delay the release of an abandoned lease.</summary>
     private static readonly TimeSpan s_maxCallbackTime = TimeSpan.FromSeconds(3);
 
     /// <summary>The error codes which mean that the resource was still taken when the wait ended.</summary>
@@ -36,8 +40,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Renewals _renewals;
     private readonly RevokedLeases _revoked;
-    private readonly Lock _gate = new();
-    private Task _cleanup = Task.CompletedTask;
+    private readonly CancellationTokenSource _disposing = new();
 
     internal LeaseService(ServiceCaller calls, EventStream events, TimeSpan retryTimeout, TimeProvider clock, ILogger logger)
     {
@@ -47,6 +50,18 @@ internal sealed partial class LeaseService : IAsyncDisposable
     }
 
     internal ServiceCaller Calls { get; }
+
+    /// <summary>Cancelled when the client's disposal begins.</summary>
+    internal CancellationToken Disposing => _disposing.Token;
+
+    /// <summary>The application's work: undisposed handles, functions that run under a lease, and consumers.</summary>
+    internal WaitGroup Work { get; } = new();
+
+    /// <summary>The requests that disposal lets finish: releases, acks and nacks, and acquires until they are withdrawn.</summary>
+    internal WaitGroup Cleanup { get; } = new();
+
+    /// <summary>The messages whose handlers are running, by lease id.</summary>
+    internal ConcurrentDictionary<string, HeldLease> Messages { get; } = new();
 
     /// <summary>Requests a lease until it is granted or the wait ends.</summary>
     /// <param name="path">The path of the acquire operation.</param>
@@ -68,13 +83,16 @@ internal sealed partial class LeaseService : IAsyncDisposable
     {
         options.ThrowIfInvalid();
         cancellationToken.ThrowIfCancellationRequested();
+        using IDisposable acquiring = Cleanup.Add();
+        ObjectDisposedException.ThrowIf(Disposing.IsCancellationRequested, typeof(LockServiceClient));
+        using var stop = new LinkedCancellation(cancellationToken, Disposing);
         using Activity? span = ClientTelemetry.Start("acquire", path, ActivityKind.Internal);
         string kind = ClientTelemetry.KindOf(path);
         string outcome = "error";
         long start = _clock.GetTimestamp();
         try
         {
-            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, cancellationToken).ConfigureAwait(false);
+            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, stop.Token).ConfigureAwait(false);
             outcome = granted is null ? "timeout" : "granted";
 
             // A client that only reads a cached value gets a placeholder without an id.
@@ -85,10 +103,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
             return granted;
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException e)
         {
             outcome = "cancelled";
-            throw;
+            throw stop.Translate(e);
         }
         catch (LockServiceException e) when (s_timeoutCodes.Contains(e.Code))
         {
@@ -129,7 +147,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
                     .WaitAsync(wait, CreateCall, failed => s_timeoutCodes.Contains(failed.Problem?.Code), cancellationToken)
                     .ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (lastCall is not null)
+            catch (OperationCanceledException e) when (lastCall is not null && e is not CancelledInQueueException)
             {
                 ReleaseInBackground(() => WithdrawAsync(lastCall, terms));
                 throw;
@@ -169,17 +187,41 @@ internal sealed partial class LeaseService : IAsyncDisposable
     {
         _renewals.Add(lease, ttl, holder);
         _revoked.Listen();
+        if (Disposing.IsCancellationRequested)
+        {
+            // The grant raced with the disposal, which may not have seen this lease.
+            lease.GiveUp();
+        }
     }
 
-    /// <summary>Returns the handle of a lease that this client holds, or null.</summary>
-    internal LeaseHandle? Find(string leaseId) => _renewals.FindHolder(leaseId) as LeaseHandle;
+    /// <summary>Returns the lease of one of this client's handles or messages, or null.</summary>
+    internal HeldLease? Find(string leaseId) =>
+        Messages.GetValueOrDefault(leaseId) ?? (_renewals.FindHolder(leaseId) is LeaseHandle handle ? new(handle.Lease, handle.Forget) : null);
 
     /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
-    internal Task ReleaseAsync(Lease lease)
+    internal async Task ReleaseAsync(Lease lease)
     {
+        using IDisposable releasing = Cleanup.Add();
         Forget(lease);
         bool isPlaceholder = lease.Id.Length == 0;
-        return isPlaceholder ? Task.CompletedTask : ReleaseAsync([lease]);
+        if (isPlaceholder || lease.HasEnded)
+        {
+            return;
+        }
+
+        Call call = Call.EndLease("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [lease.Id] }) with { Route = lease.Route };
+
+        // The service starts counting later than the client, so it may still hold a lease that has expired here.
+        using var limit = new CancellationTokenSource(Durations.Max(s_minReleaseTime, lease.Remaining));
+        try
+        {
+            CallResult result = await Calls.SendAsync(call, limit.Token).ConfigureAwait(false);
+            _ = result.SucceededUnless(ErrorCodes.LeaseLost);
+        }
+        catch (Exception e) when (e is LockServiceException or OperationCanceledException or ObjectDisposedException)
+        {
+            Log.NotReleased(_logger, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
+        }
     }
 
     /// <summary>
@@ -189,7 +231,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
         ReleaseInBackground(async () =>
         {
             _renewals.Remove(lease);
-            await GiveUpAsync([lease]).ConfigureAwait(false);
+            lease.GiveUp();
+
+            // Tokens are cancelled on another thread. Without this wait, the next holder could start first.
+            await lease.LossReported.WaitAsync(s_maxCallbackTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await ReleaseAsync(lease).ConfigureAwait(false);
         });
 
@@ -200,65 +245,23 @@ internal sealed partial class LeaseService : IAsyncDisposable
         lease.Dispose();
     }
 
-    /// <summary>Releases all remaining leases in batches, and waits briefly for background cleanup.</summary>
+    /// <summary>Asks all work to stop, and waits briefly for the work and its releases. Only the end of the work releases a lease.</summary>
     public async ValueTask DisposeAsync()
     {
-        IReadOnlyList<Lease> held = _renewals.RemoveAll();
-        _renewals.Dispose();
+        Task cancelled = _disposing.CancelAsync();
         _revoked.Dispose();
-        await GiveUpAsync(held).ConfigureAwait(false);
-        foreach (Lease[] part in held.Chunk(RenewLeasesRequest.MaxLeases))
+        Array.ForEach(_renewals.ToArray(), lease => lease.GiveUp());
+        if (!Work.IncludesCaller)
         {
-            await ReleaseAsync(part).ConfigureAwait(false);
-            Array.ForEach(part, lease => lease.End());
+            Task stopped = Work.WhenIdle();
+            await stopped.WaitAsync(MaxStopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!stopped.IsCompleted)
+            {
+                Log.StillWorking(_logger);
+            }
         }
 
-        Task cleanup;
-        lock (_gate)
-        {
-            cleanup = _cleanup;
-        }
-
-        await cleanup.WaitAsync(s_maxCleanupTime, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>
-    /// Cancels the work under leases that the application has not released. Tokens are cancelled on another thread, so a release that did
-    /// not wait for this could let the next holder start first.
-    /// </summary>
-    private static async Task GiveUpAsync(IReadOnlyList<Lease> leases)
-    {
-        foreach (Lease lease in leases)
-        {
-            lease.GiveUp();
-        }
-
-        var reported = Task.WhenAll(leases.Select(lease => lease.LossReported));
-        await reported.WaitAsync(s_maxCallbackTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task ReleaseAsync(Lease[] leases)
-    {
-        if (Array.TrueForAll(leases, lease => lease.HasEnded))
-        {
-            return;
-        }
-
-        var request = new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] };
-        Call call = Call.EndLease("/v1/leases/release", request) with { Route = leases[0].Route };
-
-        // The service starts counting later than the client, so it may still hold a lease that has expired here.
-        TimeSpan remaining = leases.Max(lease => lease.Remaining);
-        using var limit = new CancellationTokenSource(Durations.Max(s_minReleaseTime, Durations.Min(remaining, _retryTimeout)));
-        try
-        {
-            CallResult result = await Calls.SendAsync(call, limit.Token).ConfigureAwait(false);
-            _ = result.SucceededUnless(ErrorCodes.LeaseLost);
-        }
-        catch (Exception e) when (e is LockServiceException or OperationCanceledException or ObjectDisposedException)
-        {
-            Log.NotReleased(_logger, leases.Length, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
-        }
+        await Task.WhenAll(cancelled, Cleanup.WhenIdle()).WaitAsync(s_maxCleanupTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, long resendAt, CancellationToken cancellationToken)
@@ -276,10 +279,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// </summary>
     private async Task WithdrawAsync<TReply>(Call call, Func<TReply, LeaseTerms> terms)
     {
-        using var limit = new CancellationTokenSource(_retryTimeout);
         try
         {
-            CallResult result = await Calls.SendAsync(call with { Wait = TimeSpan.Zero }, limit.Token).ConfigureAwait(false);
+            CallResult result = await Calls.SendAsync(call.ToWithdrawal(), CancellationToken.None).ConfigureAwait(false);
             if (result.Problem is null)
             {
                 LeaseTerms granted = terms(result.Read<TReply>());
@@ -291,9 +293,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
                 Log.NotWithdrawn(_logger, result.Problem.Detail);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or LockServiceException)
+        catch (Exception e) when (e is ObjectDisposedException or LockServiceException)
         {
-            Log.NotWithdrawn(_logger, "the service did not respond in time.");
+            Log.NotWithdrawn(_logger, e.Message);
         }
     }
 
@@ -305,16 +307,20 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
     private void ReleaseInBackground(Func<Task> release)
     {
-        lock (_gate)
+        IDisposable releasing = Cleanup.Add();
+        _ = Task.Run(async () =>
         {
-            _cleanup = Task.WhenAll(_cleanup, Task.Run(release));
-        }
+            using (releasing)
+            {
+                await release().ConfigureAwait(false);
+            }
+        });
     }
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Warning, "{Count} lease(s) could not be released and will expire instead: {Reason}")]
-        internal static partial void NotReleased(ILogger logger, int count, string reason);
+        [LoggerMessage(1, LogLevel.Warning, "A lease could not be released and will expire instead: {Reason}")]
+        internal static partial void NotReleased(ILogger logger, string reason);
 
         [LoggerMessage(
             2,
@@ -322,6 +328,14 @@ internal sealed partial class LeaseService : IAsyncDisposable
             "Could not check whether a cancelled request was granted a lease. If it was, the lease will expire: {Reason}"
         )]
         internal static partial void NotWithdrawn(ILogger logger, string? reason);
+
+        [LoggerMessage(
+            3,
+            LogLevel.Warning,
+            "The client was disposed while a handle or a message was still in use. Its lease is released when that work ends, or expires if "
+                + "the process exits first."
+        )]
+        internal static partial void StillWorking(ILogger logger);
     }
 }
 
@@ -337,3 +351,8 @@ internal readonly record struct LeaseTerms(string LeaseId, long TtlMs, long Wait
 
 /// <summary>A lease and the response that granted it.</summary>
 internal sealed record Granted<TReply>(TReply Reply, Lease Lease);
+
+/// <summary>A lease that a transaction can end.</summary>
+/// <param name="Lease">The lease.</param>
+/// <param name="Forget">Records that the transaction has ended the lease, so that it is neither renewed nor ended again.</param>
+internal sealed record HeldLease(Lease Lease, Action Forget);

@@ -19,11 +19,14 @@ internal sealed partial class Renewals(
     int maxBatchSize,
     TimeProvider clock,
     ILogger logger
-) : IDisposable
+)
 {
     private readonly Lock _gate = new();
-    private readonly List<Entry> _held = [];
+    private readonly Dictionary<Lease, Entry> _held = [];
     private ITimer? _timer;
+
+    /// <summary>The timestamp at which the timer fires. Knowing it saves a pass over all leases for each new one.</summary>
+    private long _timerDueAt = long.MaxValue;
 
     /// <summary>Starts renewing a lease, until it is lost or removed.</summary>
     /// <param name="lease">The lease.</param>
@@ -39,10 +42,9 @@ internal sealed partial class Renewals(
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan
             );
-            _held.Add(
-                new Entry(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() }
-            );
-            SetTimer();
+            var entry = new Entry(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() };
+            _held.Add(lease, entry);
+            FireWithin(entry.DueIn);
         }
     }
 
@@ -62,7 +64,7 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            return _held.Find(entry => entry.Lease.Id == leaseId)?.Holder.Target;
+            return _held.Values.FirstOrDefault(entry => entry.Lease.Id == leaseId)?.Holder.Target;
         }
     }
 
@@ -72,7 +74,7 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            foreach (Entry entry in _held.Where(entry => isSuspect(entry.Holder.Target)))
+            foreach (Entry entry in _held.Values.Where(entry => isSuspect(entry.Holder.Target)))
             {
                 entry.DueIn = TimeSpan.Zero;
             }
@@ -86,22 +88,20 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            _held.RemoveAll(entry => entry.Lease == lease);
+            if (_held.Remove(lease) && _held.Count == 0)
+            {
+                SetTimer();
+            }
         }
     }
 
-    /// <summary>Stops all renewals, and returns the leases.</summary>
-    internal IReadOnlyList<Lease> RemoveAll()
+    internal Lease[] ToArray()
     {
         lock (_gate)
         {
-            Lease[] all = [.. _held.Select(entry => entry.Lease)];
-            _held.Clear();
-            return all;
+            return [.. _held.Keys];
         }
     }
-
-    public void Dispose() => _timer?.Dispose();
 
     private void OnTimer()
     {
@@ -124,12 +124,12 @@ internal sealed partial class Renewals(
         int abandoned;
         lock (_gate)
         {
-            lost = _held.RemoveAll(entry => !entry.Lease.IsHeld);
-            abandoned = _held.RemoveAll(entry => !entry.Holder.IsAlive);
-            if (_held.Exists(entry => TimeUntilDue(entry) <= TimeSpan.Zero))
+            lost = RemoveAll(entry => !entry.Lease.NeedsRenewal);
+            abandoned = RemoveAll(entry => !entry.Holder.IsAlive);
+            if (_held.Values.Any(entry => TimeUntilDue(entry) <= TimeSpan.Zero))
             {
                 // Include leases that are almost due, so that their schedules converge on one request.
-                batch = [.. _held.Where(entry => TimeUntilDue(entry) <= entry.Ttl / 6)];
+                batch = [.. _held.Values.Where(entry => TimeUntilDue(entry) <= entry.Ttl / 6)];
                 foreach (Entry entry in batch)
                 {
                     (entry.DueIn, entry.SetAt) = (entry.ResendAfter, now);
@@ -188,12 +188,34 @@ internal sealed partial class Renewals(
 
     private TimeSpan TimeUntilDue(Entry entry) => entry.DueIn - clock.GetElapsedTime(entry.SetAt);
 
+    private int RemoveAll(Func<Entry, bool> match)
+    {
+        Entry[] matches = [.. _held.Values.Where(match)];
+        Array.ForEach(matches, entry => _held.Remove(entry.Lease));
+        return matches.Length;
+    }
+
+    /// <summary>Without leases the timer is stopped, so it needs no disposal.</summary>
     private void SetTimer()
     {
+        _timerDueAt = long.MaxValue;
         if (_held.Count > 0)
         {
-            TimeSpan first = _held.Min(TimeUntilDue);
-            _timer!.Change(Durations.Max(first, s_minTimerDelay), Timeout.InfiniteTimeSpan);
+            FireWithin(_held.Values.Min(TimeUntilDue));
+        }
+        else
+        {
+            _timer?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private void FireWithin(TimeSpan delay)
+    {
+        long dueAt = clock.GetTimestamp() + (long)(delay.TotalSeconds * clock.TimestampFrequency);
+        if (dueAt < _timerDueAt)
+        {
+            _timerDueAt = dueAt;
+            _timer!.Change(Durations.Max(delay, s_minTimerDelay), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -12,23 +12,24 @@ internal static class MessageJson
 {
     private const string Guarded = "Reflection is used only if the application has not turned it off, which trimming and AOT do.";
 
-    internal static JsonSerializerOptions Default { get; } = WithResolver(new JsonSerializerOptions(JsonSerializerDefaults.Web));
+    internal static JsonSerializerOptions Default { get; } = Prepare(new(JsonSerializerDefaults.Web) { IncludeFields = true });
 
-    /// <summary>Adds reflection to options that have no type resolver, as <see cref="JsonSerializer"/> does.</summary>
+    /// <summary>Adds <see cref="WholeValues"/>, and reflection if the options have no type resolver, as the serializer does.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Guarded)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Guarded)]
-    internal static JsonSerializerOptions WithResolver(JsonSerializerOptions? options)
+    internal static JsonSerializerOptions Prepare(JsonSerializerOptions? options)
     {
         if (options is { TypeInfoResolver: null } && JsonSerializer.IsReflectionEnabledByDefault)
         {
-            return new JsonSerializerOptions(options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
+            options = new JsonSerializerOptions(options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
         }
 
-        return options ?? Default;
+        return options is null ? Default : WholeValues.AddTo(options);
     }
 
+    /// <exception cref="NotSupportedException">The body would not arrive whole.</exception>
     internal static JsonText Serialize<T>(T body, JsonSerializerOptions options) =>
-        body is JsonText json ? json : new JsonText(JsonSerializer.SerializeToUtf8Bytes(body, TypeInfo<T>(options)));
+        body is JsonText json ? json : new JsonText(JsonSerializer.SerializeToUtf8Bytes(body, WholeValues.ContractFor(body, TypeInfo<T>(options))));
 
     /// <exception cref="NotSupportedException">The options have no metadata for the type.</exception>
     internal static Func<JsonText, T> Deserializer<T>(JsonSerializerOptions options)

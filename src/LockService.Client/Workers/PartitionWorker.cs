@@ -39,7 +39,7 @@ internal sealed class PartitionWorker(
                 last = next;
             }
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && (stop.IsCancellationRequested || lease.IsGivenUp))
         {
             // The caller cancelled, the lease ended or a task failed. The code below distinguishes these.
         }

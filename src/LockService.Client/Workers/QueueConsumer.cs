@@ -13,12 +13,12 @@ namespace LockService.Client.Workers;
 /// <list type="number">
 /// <item>It stops dequeuing, and releases the messages that it has not started. Handlers that finish within
 /// <see cref="ConsumerOptions.ShutdownTimeout"/> are acknowledged.</item>
-/// <item>It cancels the other handlers, waits up to <see cref="CancellationTime"/> for them, and returns their messages.</item>
-/// <item>It gives up on acks and nacks that the service has not confirmed.</item>
+/// <item>It cancels the other handlers, and returns each message when its handler has ended. The client's disposal starts here.</item>
+/// <item>It stops waiting. A handler that is still running keeps its message, so that no other consumer works beside it.</item>
 /// </list>
 /// </remarks>
 internal sealed partial class QueueConsumer(
-    ServiceCaller calls,
+    LeaseService leases,
     string path,
     Func<MessageReply, Lease, Task> handler,
     ConsumerOptions options,
@@ -30,20 +30,22 @@ internal sealed partial class QueueConsumer(
     /// <summary>The duration of one long poll, short enough for the idle timeout of a typical proxy.</summary>
     private static readonly TimeSpan s_pollTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a stopping consumer retries acks and nacks after its cancelled handlers have had their time.</summary>
+    /// <summary>How long a stopping consumer waits for acks and nacks after its cancelled handlers have had their time.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromSeconds(5);
 
     private static readonly Failure s_lost = new("The consumer lost the message's lease before its handler finished.");
     private static readonly Failure s_stopped = new("The consumer was stopped before its handler finished.", TimeSpan.Zero);
     private static readonly Failure s_unstarted = new("The consumer did not start its handler.", null, NackOutcome.Released);
 
-    /// <summary>How long a stopping consumer waits for a handler that it has cancelled.</summary>
+    /// <summary>How long a cancelled handler may take, so that its message is returned before the consumer stops.</summary>
     internal static TimeSpan CancellationTime { get; } = TimeSpan.FromSeconds(3);
 
     /// <param name="stop">Starts the shutdown at step 1.</param>
-    /// <param name="stopNow">Starts the shutdown at step 2, or moves it on to that step.</param>
-    internal async Task RunAsync(CancellationToken stop, CancellationToken stopNow)
+    internal async Task RunAsync(CancellationToken stop)
     {
+        using IDisposable consuming = leases.Work.Enter();
+        CancellationToken stopNow = leases.Disposing;
+        ObjectDisposedException.ThrowIf(stopNow.IsCancellationRequested, typeof(LockServiceClient));
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop, stopNow);
         using var cancelHandlers = CancellationTokenSource.CreateLinkedTokenSource(stopNow);
         using var giveUp = new CancellationTokenSource();
@@ -52,8 +54,10 @@ internal sealed partial class QueueConsumer(
             giveUp.CancelAfter(CancellationTime + s_settleTime)
         );
         CancellationToken cancellationToken = stopping.Token;
-        using var slots = new SemaphoreSlim(options.Concurrency);
-        using var renewals = new Renewals(ExtendAsync, AckRequest.MaxLeases, clock, logger);
+
+        // Not disposed, because a handler can outlast this method.
+        var slots = new SemaphoreSlim(options.Concurrency);
+        var renewals = new Renewals(ExtendAsync, AckRequest.MaxLeases, clock, logger);
         try
         {
             while (true)
@@ -76,7 +80,7 @@ internal sealed partial class QueueConsumer(
                         reserved--;
                         lease.BeginHold(ClientTelemetry.KindOf(path));
                         renewals.Add(lease, options.Lease, this);
-                        _ = ProcessAsync(message, lease, renewals, slots, cancellationToken, cancelHandlers.Token, giveUp.Token);
+                        _ = ProcessAsync(message, lease, renewals, slots, cancellationToken, cancelHandlers.Token);
                     }
                 }
                 catch (LockServiceException e) when (e.IsTransient)
@@ -100,12 +104,23 @@ internal sealed partial class QueueConsumer(
         {
             // A permanent error stops the consumer too.
             await stopping.CancelAsync().ConfigureAwait(false);
+            await WaitForMessagesAsync(slots, giveUp.Token).ConfigureAwait(false);
+        }
+    }
 
-            // Taking every slot waits for the running handlers.
+    /// <summary>Waits for the running handlers and their acks, by taking every slot.</summary>
+    private async Task WaitForMessagesAsync(SemaphoreSlim slots, CancellationToken giveUp)
+    {
+        try
+        {
             for (int i = 0; i < options.Concurrency; i++)
             {
-                await slots.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+                await slots.WaitAsync(giveUp).ConfigureAwait(false);
             }
+        }
+        catch (OperationCanceledException)
+        {
+            Log.Unfinished(logger);
         }
     }
 
@@ -132,7 +147,7 @@ internal sealed partial class QueueConsumer(
         if (messages.Count > 0 && clock.GetElapsedTime(countedFrom) > options.Lease / 10)
         {
             string[] ids = [.. messages.Select(message => message.LeaseId)];
-            CallResult result = await calls.SendAsync(Extend(ids), giveUp).ConfigureAwait(false);
+            CallResult result = await leases.Calls.SendAsync(Extend(ids), giveUp).ConfigureAwait(false);
             Dictionary<string, TimeSpan?> extended = ExtendedBy(result, ids);
             countedFrom = result.SentAt;
             messages = [.. messages.Where(message => extended.ContainsKey(message.LeaseId))];
@@ -149,11 +164,11 @@ internal sealed partial class QueueConsumer(
     {
         try
         {
-            return (await calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false)).Read<DequeueReply>().Messages;
+            return (await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false)).Read<DequeueReply>().Messages;
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException e) when (e is not CancelledInQueueException)
         {
-            return (await calls.TryWithdrawAsync(call).ConfigureAwait(false))?.Read<DequeueReply>().Messages ?? [];
+            return (await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false))?.Read<DequeueReply>().Messages ?? [];
         }
     }
 
@@ -163,10 +178,11 @@ internal sealed partial class QueueConsumer(
         Renewals renewals,
         SemaphoreSlim slots,
         CancellationToken stopping,
-        CancellationToken cancelHandler,
-        CancellationToken giveUp
+        CancellationToken cancelHandler
     )
     {
+        using IDisposable processing = leases.Work.Enter();
+        leases.Messages[lease.Id] = new HeldLease(lease, Forget);
         try
         {
             using Activity? span = ClientTelemetry.Start("process", path, ActivityKind.Consumer, message.Traceparent);
@@ -177,17 +193,23 @@ internal sealed partial class QueueConsumer(
                 .SetTag("messaging.message.id", message.MessageId);
             bool mayStart = !stopping.IsCancellationRequested && lease.IsHeld;
             Failure? failure = mayStart
-                ? await RunHandlerAsync(message, lease, renewals, cancelHandler).ConfigureAwait(false)
+                ? await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false)
                 : s_unstarted;
             if (failure is { Outcome: not NackOutcome.Released })
             {
                 span?.SetStatus(ActivityStatusCode.Error, failure.Reason);
             }
 
+            if (IsAcknowledged(lease))
+            {
+                return;
+            }
+
             // The hold ends here. A renewal that crosses the ack finds the lease gone, and that must not be counted as a loss.
             lease.Dispose();
+            using IDisposable settling = leases.Cleanup.Add();
             Call call = failure is null ? Ack(message) : Nack(message, failure);
-            (await calls.SendAsync(call, giveUp).ConfigureAwait(false)).ThrowIfFailed();
+            (await leases.Calls.SendAsync(call, CancellationToken.None).ConfigureAwait(false)).ThrowIfFailed();
         }
         catch (Exception e)
         {
@@ -195,14 +217,23 @@ internal sealed partial class QueueConsumer(
         }
         finally
         {
+            Forget();
+            slots.Release();
+        }
+
+        void Forget()
+        {
+            leases.Messages.TryRemove(lease.Id, out _);
             renewals.Remove(lease);
             lease.Dispose();
-            slots.Release();
         }
     }
 
+    /// <summary>Whether the handler has acknowledged its message in a transaction.</summary>
+    private bool IsAcknowledged(Lease lease) => !leases.Messages.ContainsKey(lease.Id);
+
     /// <returns>Null if the handler ran to completion.</returns>
-    private async Task<Failure?> RunHandlerAsync(MessageReply message, Lease lease, Renewals renewals, CancellationToken cancelHandler)
+    private async Task<Failure?> RunHandlerAsync(MessageReply message, Lease lease, CancellationToken cancelHandler)
     {
         // On the thread pool, because a handler that blocks would otherwise delay the rest of the batch, and the shutdown.
         var work = Task.Run(() => Callbacks.AwaitAsync(handler(message, lease)), CancellationToken.None);
@@ -210,15 +241,19 @@ internal sealed partial class QueueConsumer(
         if (!work.IsCompleted)
         {
             Log.HandlerCancelled(logger, message.MessageId);
-            renewals.Remove(lease);
             lease.GiveUp();
-            await work.WaitAsync(CancellationTime, clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return s_stopped;
         }
 
         try
         {
             await work.ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsAcknowledged(lease))
+        {
+            Log.FailedAfterAck(logger, e, message.MessageId);
+            return new Failure(e.Message);
         }
         catch (ReleaseMessageException e)
         {
@@ -238,7 +273,7 @@ internal sealed partial class QueueConsumer(
 
         // A handler may react to its cancelled token by returning early. The service would still accept an ack during the lease's
         // margin, and the unfinished message would be lost.
-        return lease.IsHeld ? null : s_lost with { Delay = options.RetryDelay };
+        return IsAcknowledged(lease) || lease.IsHeld ? null : s_lost with { Delay = options.RetryDelay };
     }
 
     private Call Ack(MessageReply message) => Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
@@ -259,12 +294,12 @@ internal sealed partial class QueueConsumer(
         string[] ids,
         long resendAt,
         CancellationToken cancellationToken
-    ) => ExtendedBy(await calls.SendOnceAsync(Extend(ids), resendAt, cancellationToken).ConfigureAwait(false), ids);
+    ) => ExtendedBy(await leases.Calls.SendOnceAsync(Extend(ids), resendAt, cancellationToken).ConfigureAwait(false), ids);
 
     private Call Extend(string[] ids)
     {
         var request = new ExtendRequest { LeaseIds = ids, LeaseMs = (long)options.Lease.TotalMilliseconds };
-        return Call.Idempotent($"{path}/extend", request);
+        return Call.Idempotent($"{path}/extend", request) with { ServesLease = true };
     }
 
     private Dictionary<string, TimeSpan?> ExtendedBy(CallResult result, string[] ids)
@@ -297,11 +332,17 @@ internal sealed partial class QueueConsumer(
         [LoggerMessage(
             4,
             LogLevel.Warning,
-            "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it and returning the message to the queue."
+            "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it."
         )]
         internal static partial void HandlerCancelled(ILogger logger, string id);
 
         [LoggerMessage(5, LogLevel.Warning, "The handler rejected message {Id}. Making it a dead letter.")]
         internal static partial void Rejected(ILogger logger, Exception failure, string id);
+
+        [LoggerMessage(6, LogLevel.Warning, "The handler failed after it had acknowledged message {Id}, which is not delivered again.")]
+        internal static partial void FailedAfterAck(ILogger logger, Exception failure, string id);
+
+        [LoggerMessage(7, LogLevel.Warning, "The consumer stopped with unfinished handlers or acks. Their messages may be delivered again.")]
+        internal static partial void Unfinished(ILogger logger);
     }
 }

@@ -53,35 +53,6 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task Disposing_the_client_cancels_linked_tokens_before_it_sends_the_release()
-    {
-        using FakeService service = RespondWith(Grant());
-        LockServiceClient client = service.NewClient();
-        LockHandle held = await client.Locks.AcquireAsync("a");
-        using var work = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
-        bool? wasCancelledAtRelease = null;
-        service.Next = (request, cancellationToken) =>
-        {
-            if (request.RequestUri!.Segments[^1] != "release")
-            {
-                return FakeService.HangAsync(cancellationToken);
-            }
-
-            wasCancelledAtRelease = work.IsCancellationRequested;
-            return Task.FromResult(new HttpResponseMessage());
-        };
-
-        // Callbacks run in reverse order, so this one delays the cancellation of the linked token.
-        using var resume = new ManualResetEventSlim();
-        held.Lost.Register(resume.Wait);
-        ValueTask disposal = client.DisposeAsync();
-        resume.Set();
-        await disposal;
-
-        Assert.True(wasCancelledAtRelease);
-    }
-
-    [Fact]
     public async Task A_callback_that_blocks_does_not_prevent_the_disposal_of_the_client()
     {
         using FakeService service = RespondWith(Grant(), new HttpResponseMessage());
@@ -90,7 +61,7 @@ public sealed class ReleaseTests
         using var resume = new ManualResetEventSlim();
         held.Lost.Register(resume.Wait);
 
-        await Eventually.CompletesAsync("the client is disposed", client.DisposeAsync().AsTask());
+        await Eventually.CompletesAsync("the client is disposed", Task.WhenAll(client.DisposeAsync().AsTask(), held.DisposeAsync().AsTask()));
 
         resume.Set();
         Assert.Contains(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");

@@ -15,7 +15,7 @@ public sealed class RenewalsTests
         var clock = new FakeTimeProvider();
         var ttl = TimeSpan.FromHours(1);
         int requests = 0;
-        using var renewals = new Renewals(RenewAsync, 1_000, clock, NullLogger.Instance);
+        var renewals = new Renewals(RenewAsync, 1_000, clock, NullLogger.Instance);
         using var lease = new Lease("id", clock.GetTimestamp(), ttl, TimeSpan.Zero, clock);
 
         renewals.Add(lease, ttl, this);
@@ -42,7 +42,7 @@ public sealed class RenewalsTests
     {
         var renewed = new TaskCompletionSource();
         var ttl = TimeSpan.FromHours(1);
-        using var renewals = new Renewals(RenewAsync, 1_000, new FailingClock(), NullLogger.Instance);
+        var renewals = new Renewals(RenewAsync, 1_000, new FailingClock(), NullLogger.Instance);
         using var lease = new Lease("id", LeaseClock.Instance.GetTimestamp(), ttl / 2, TimeSpan.Zero, LeaseClock.Instance);
 
         renewals.Add(lease, ttl, this);

@@ -47,7 +47,7 @@ public sealed partial class MessageJsonTests
     }
 
     private static T Read<T>(string json, JsonSerializerOptions? options = null) =>
-        MessageJson.Deserializer<T>(MessageJson.WithResolver(options))(new JsonText(Encoding.UTF8.GetBytes(json)));
+        MessageJson.Deserializer<T>(MessageJson.Prepare(options))(new JsonText(Encoding.UTF8.GetBytes(json)));
 
     internal sealed record Mail(string To, int Size, string? Copy, string Subject = "none");
 

@@ -153,18 +153,39 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
 
     [Fact]
     [Trait("Category", "Integration")]
-    public async Task Message_of_a_handler_that_ignores_its_cancellation_is_returned_too()
+    public async Task Handler_that_ignores_its_cancellation_keeps_its_message_until_it_ends()
     {
-        var never = new TaskCompletionSource();
+        var finish = new TaskCompletionSource();
         await _client.Queues.EnqueueAsync(_queue, 1);
-        var options = new ConsumerOptions { ShutdownTimeout = TimeSpan.Zero };
+        var options = new ConsumerOptions { ShutdownTimeout = TimeSpan.Zero, Lease = TimeSpan.FromHours(1) };
 
         await Eventually.CompletesAsync(
             "the consumer stops",
-            _client.Queues.ConsumeAsync(_queue, (_, _) => Task.WhenAll(_stop.CancelAsync(), never.Task), options, _stop.Token)
+            _client.Queues.ConsumeAsync(_queue, (_, _) => Task.WhenAll(_stop.CancelAsync(), finish.Task), options, _stop.Token)
         );
 
-        Assert.True(await _client.Queues.GetAsync(_queue) is { Ready: 1, Leased: 0 });
+        Assert.True(await _client.Queues.GetAsync(_queue) is { Ready: 0, Leased: 1 });
+        finish.SetResult();
+        await Eventually.TrueAsync("the message is returned", async () => await _client.Queues.GetAsync(_queue) is { Ready: 1 });
+    }
+
+    [Fact]
+    public async Task Message_that_its_handler_acknowledges_in_a_transaction_causes_no_warning()
+    {
+        var logger = new FakeLogger<LockServiceClient>();
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address }, logger);
+        await client.Queues.EnqueueAsync(_queue, 1);
+
+        Task consuming = client.Queues.ConsumeAsync(
+            _queue,
+            (message, lost) =>
+                client.Transactions.RunAsync(new() { Then = [new() { Ack = new() { Queue = _queue, LeaseIds = [message.LeaseId] } }] }, lost),
+            null,
+            _stop.Token
+        );
+
+        await StopWhenAsync(consuming, queue => queue is { Ready: 0, Leased: 0, Delayed: 0 });
+        Assert.Empty(logger.Collector.GetSnapshot());
     }
 
     [Fact]

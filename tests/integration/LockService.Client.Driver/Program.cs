@@ -10,6 +10,7 @@ using LockService.Contracts.Preview.Transactions;
 LockServiceClient client = null!;
 var log = new LastLogLine();
 Dictionary<string, LeaseHandle> held = [];
+Dictionary<string, BackgroundWork> started = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
     JsonObject step = JsonNode.Parse(line)!.AsObject();
@@ -54,7 +55,15 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
             client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner }, log);
             return [];
         case "close":
-            await client.DisposeAsync();
+            // In .NET every lease has a scope, which ends when its handle is disposed.
+            await Task.WhenAll([client.DisposeAsync().AsTask(), .. held.Values.Select(handle => handle.DisposeAsync().AsTask())]);
+            held.Clear();
+            return [];
+        case "start":
+            await (started[name] = new BackgroundWork()).StartAsync(client, (string)step["under"]!, name, ttl);
+            return [];
+        case "finish":
+            await started[name].FinishAsync();
             return [];
         case "lock":
             return Keep(await client.Locks.AcquireAsync(name, new() { Ttl = ttl, Wait = wait }, stop));

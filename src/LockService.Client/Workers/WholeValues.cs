@@ -1,0 +1,194 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Collections.Specialized;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace LockService.Client.Workers;
+
+/// <summary>
+/// Covers the cases in which <see cref="JsonSerializer"/> drops data without an error: such a value either arrives whole, or causes a
+/// <see cref="NotSupportedException"/>. A type that has a converter is left to that converter.
+/// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
+internal static class WholeValues
+{
+    private const string Optional = "A member whose metadata was trimmed is left to the serializer.";
+    private const BindingFlags Public = BindingFlags.Instance | BindingFlags.Public;
+    private const BindingFlags NonPublic = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    /// <summary>Returns a copy of the options with the checks. The options' own converters and modifiers take precedence.</summary>
+    internal static JsonSerializerOptions AddTo(JsonSerializerOptions options) =>
+        new(options)
+        {
+            TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(RejectLosses).WithAddedModifier(AddSetters),
+            Converters = { new WholeStringConverter() },
+        };
+
+    /// <summary>
+    /// Chooses the contract for an object by its run-time type, whatever the type of its variable. If a base type declares the object's type
+    /// with <see cref="JsonDerivedTypeAttribute"/>, it is that base type's contract, which writes the discriminator.
+    /// </summary>
+    internal static JsonTypeInfo ContractFor(object? value, JsonTypeInfo declared)
+    {
+        if (value is null || declared is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null })
+        {
+            return declared;
+        }
+
+        Type actual = value.GetType();
+        foreach (Type ancestor in WithBaseTypes(actual).Concat(actual.GetInterfaces()).Where(type => !IsFromFramework(type)))
+        {
+            if (
+                declared.Options.TryGetTypeInfo(ancestor, out JsonTypeInfo? contract)
+                && contract.PolymorphismOptions?.DerivedTypes.Any(derived => derived.DerivedType == actual) == true
+            )
+            {
+                return contract;
+            }
+        }
+
+        return declared.Options.GetTypeInfo(actual);
+    }
+
+    /// <summary>The checks run for each value, so a member of an unsupported type does no harm while it is null.</summary>
+    private static void RejectLosses(JsonTypeInfo contract)
+    {
+        if (contract.Kind == JsonTypeInfoKind.None || Nullable.GetUnderlyingType(contract.Type) is not null)
+        {
+            return;
+        }
+
+        var losses = new ConcurrentDictionary<Type, string?>();
+        contract.OnSerializing += Check;
+        contract.OnDeserialized += Check;
+
+        void Check(object value)
+        {
+            if (losses.GetOrAdd(value.GetType(), FindLoss, contract) is { } loss)
+            {
+                throw new NotSupportedException($"A value of the type {value.GetType()} would lose {loss}.");
+            }
+        }
+    }
+
+    /// <returns>What a value would lose, and the remedy; null if it arrives whole.</returns>
+    private static string? FindLoss(Type actual, JsonTypeInfo contract)
+    {
+        const string Remedy = "Use a record or a list, or add a JsonConverter for the type";
+        if (contract.Kind != JsonTypeInfoKind.Object)
+        {
+            return FindCollectionLoss(contract.Type) is { } loss ? $"{loss}. {Remedy}" : null;
+        }
+
+        if (actual != contract.Type)
+        {
+            bool isCovered =
+                contract.PolymorphismOptions is not null
+                || (
+                    contract.Options.TryGetTypeInfo(actual, out JsonTypeInfo? own)
+                    && own.Properties.All(member => member.Get is null || contract.Properties.Any(known => known.Name == member.Name))
+                );
+            return isCovered ? null : $"the members that {contract.Type.Name} lacks. Declare it on that type with [JsonDerivedType]";
+        }
+
+        if (!contract.Options.IncludeFields && actual.GetFields(Public).FirstOrDefault(IsUnmarked) is { } dropped)
+        {
+            return $"its field {dropped.Name}. Set IncludeFields in the serializer options, or mark it with [JsonInclude] or [JsonIgnore]";
+        }
+
+        // An application may keep private members beside its data. But in BigInteger, StringBuilder or Task they are the data.
+        IEnumerable<FieldInfo> hidden = WithBaseTypes(actual)
+            .Where(type => contract.Properties.Count == 0 || IsFromFramework(type))
+            .SelectMany(type => type.GetFields(NonPublic));
+        return hidden.All(field => contract.Properties.Any(member => Restores(member, field))) ? null : $"its non-public state. {Remedy}";
+    }
+
+    private static string? FindCollectionLoss(Type type)
+    {
+        Type definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        if (definition == typeof(Stack<>) || definition == typeof(ConcurrentStack<>))
+        {
+            return "its order";
+        }
+
+        if (definition == typeof(IGrouping<,>) || type.IsAssignableTo(typeof(NameObjectCollectionBase)))
+        {
+            return "its keys or its values";
+        }
+
+        PropertyInfo? added = type.GetProperties(Public)
+            .FirstOrDefault(property => !IsFromFramework(property.DeclaringType!) && BackingField(property) is not null && IsUnmarked(property));
+        return added is null ? null : $"its property {added.Name}, because a collection is written as its items";
+    }
+
+    /// <summary>The serializer writes a member without a public setter, but skips it when it reads. Computed properties stay skipped.</summary>
+    private static void AddSetters(JsonTypeInfo contract)
+    {
+        foreach (JsonPropertyInfo member in contract.Properties.Where(member => member is { Get: not null, Set: null, AssociatedParameter: null }))
+        {
+            member.Set = member.AttributeProvider switch
+            {
+                FieldInfo { IsInitOnly: true } field when !contract.Options.IgnoreReadOnlyFields => field.SetValue,
+                PropertyInfo when contract.Options.IgnoreReadOnlyProperties => null,
+                PropertyInfo { SetMethod.IsPublic: false } property => property.SetValue,
+                PropertyInfo { SetMethod: null } property when BackingField(property) is { } field => field.SetValue,
+                _ => null,
+            };
+        }
+    }
+
+    /// <summary>Whether reading a member restores a field, judged by their names: <c>X</c> and <c>x</c>, <c>_x</c> or <c>m_X</c>.</summary>
+    private static bool Restores(JsonPropertyInfo member, FieldInfo field) =>
+        member is not { Set: null, AssociatedParameter: null }
+        && field.Name.Contains((member.AttributeProvider as MemberInfo)?.Name ?? member.Name, StringComparison.OrdinalIgnoreCase);
+
+    private static FieldInfo? BackingField(PropertyInfo property) =>
+        property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", NonPublic);
+
+    private static bool IsUnmarked(MemberInfo member) =>
+        !member.IsDefined(typeof(JsonIncludeAttribute)) && !member.IsDefined(typeof(JsonIgnoreAttribute));
+
+    private static bool IsFromFramework(Type type) => $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+
+    private static IEnumerable<Type> WithBaseTypes(Type? type)
+    {
+        for (; type is not null; type = type.BaseType)
+        {
+            yield return type;
+        }
+    }
+
+    /// <summary>The serializer replaces half of a surrogate pair, which truncating a string can leave, with U+FFFD.</summary>
+    private sealed class WholeStringConverter : JsonConverter<string>
+    {
+        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
+
+        public override string ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetString()!;
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(Validated(value));
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            JsonMetadataServices.StringConverter.WriteAsPropertyName(writer, Validated(value), options);
+
+        private static string Validated(string text)
+        {
+            for (int index = 0, length; index < text.Length; index += length)
+            {
+                if (Rune.DecodeFromUtf16(text.AsSpan(index), out _, out length) != OperationStatus.Done)
+                {
+                    throw new NotSupportedException($"A string is not valid Unicode: it has half of a surrogate pair at index {index}.");
+                }
+            }
+
+            return text;
+        }
+    }
+}
