@@ -97,7 +97,8 @@ public sealed record LockServiceOptions
     public JsonSerializerOptions? SerializerOptions { get; set; }
 
     /// <summary>An application that chooses its own URL must not fail over to the instances in the variable, which may be another service.</summary>
-    internal Uri[] AllUrls => ReferenceEquals(Url, _defaultUrl) ? [Url, .. ParseUrls(_urlVariable).Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
+    internal Uri[] AllUrls =>
+        ReferenceEquals(Url, _defaultUrl) ? [Url, .. ParseUrls(_urlVariable).Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
 
     /// <summary>Describes the options for logs, with the API key redacted.</summary>
     public override string ToString()
@@ -129,10 +130,10 @@ public sealed record LockServiceOptions
     /// <summary>Splits a comma-separated list. <see cref="ThrowIfInvalid"/> checks the schemes.</summary>
     /// <exception cref="UriFormatException">An item is not a URL.</exception>
     internal static Uri[] ParseUrls(string? list) =>
-        Array.ConvertAll(
-            (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-            url => new Uri(url, UriKind.RelativeOrAbsolute)
-        );
+        Array.ConvertAll((list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries), url => new Uri(
+            url,
+            UriKind.RelativeOrAbsolute
+        ));
 
     internal static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

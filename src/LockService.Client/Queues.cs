@@ -24,13 +24,7 @@ public class Queues
     /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Queues() { }
 
-    internal Queues(
-        LeaseService leases,
-        EventStream events,
-        TimeProvider clock,
-        ILogger logger,
-        LockServiceOptions options
-    )
+    internal Queues(LeaseService leases, EventStream events, TimeProvider clock, ILogger logger, LockServiceOptions options)
     {
         _leases = leases;
         (_calls, _events, _clock, _logger, _owner) = (leases.Calls, events, clock, logger, options.Owner);

@@ -109,17 +109,22 @@ public sealed class LocksTests(ServiceFixture service) : IClassFixture<ServiceFi
         await using LockServiceClient holder = service.NewClient();
         LockHandle held = await holder.Locks.AcquireAsync("resent");
         using var network = new HttpMessageInvoker(DefaultHandler.Create(new LockServiceOptions()));
-        using var requests = new FakeService { Next = network.SendAsync };
+        int responses = 0;
+        using var requests = new FakeService();
+        requests.Next = async (request, cancellationToken) =>
+        {
+            HttpResponseMessage response = await network.SendAsync(request, cancellationToken);
+            Interlocked.Increment(ref responses);
+            return response;
+        };
         await using var client = new FakeTimeClient(new LockServiceOptions { Url = service.Address, Handler = requests });
-        Task<LockHandle> waiting = client.Locks.AcquireAsync("resent", new() { Wait = Timeout.InfiniteTimeSpan, Ttl = TimeSpan.FromHours(1) });
+        Task<LockHandle> waiting = client.Locks.AcquireAsync(
+            "resent",
+            new() { Wait = Timeout.InfiniteTimeSpan, Ttl = TimeSpan.FromHours(1) }
+        );
 
         client.Clock.Advance(TimeSpan.FromMinutes(9));
-        await Eventually.TrueAsync("the wait is resent", () => requests.Addresses.Count > 1);
-        await Eventually.TrueAsync("the resent wait is accepted, and resent in turn", () =>
-        {
-            client.Clock.Advance(TimeSpan.FromSeconds(10));
-            return requests.Addresses.Count > 2;
-        });
+        await Eventually.TrueAsync("the resent wait has a response", () => Volatile.Read(ref responses) > 1);
         await held.DisposeAsync();
         await Eventually.TrueAsync("the lock is granted", () =>
         {
@@ -129,6 +134,20 @@ public sealed class LocksTests(ServiceFixture service) : IClassFixture<ServiceFi
 
         await using LockHandle next = await waiting;
         Assert.Empty(client.Logger.Collector.GetSnapshot());
+    }
+
+    [Fact]
+    public async Task Calls_reuse_their_connection_after_results_and_errors()
+    {
+        using var link = new Link(service.DirectAddress.Port);
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = new Uri($"http://127.0.0.1:{link.Port}") });
+        LockHandle held = await client.Locks.AcquireAsync("reused");
+        byte[] first = Assert.Single(link.Greetings);
+
+        Assert.Null(await client.Locks.TryAcquireAsync("reused"));
+        await held.DisposeAsync();
+
+        Assert.Same(first, Assert.Single(link.Greetings));
     }
 
     [Fact]

@@ -196,7 +196,8 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
     /// <summary>Returns the lease of one of this client's handles or messages, or null.</summary>
     internal HeldLease? Find(string leaseId) =>
-        Messages.GetValueOrDefault(leaseId) ?? (_renewals.FindHolder(leaseId) is LeaseHandle handle ? new(handle.Lease, handle.Forget) : null);
+        Messages.GetValueOrDefault(leaseId)
+        ?? (_renewals.FindHolder(leaseId) is LeaseHandle handle ? new(handle.Lease, handle.Forget) : null);
 
     /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
     internal async Task ReleaseAsync(Lease lease)
@@ -261,7 +262,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
             }
         }
 
-        await Task.WhenAll(cancelled, Cleanup.WhenIdle()).WaitAsync(s_maxCleanupTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(cancelled, Cleanup.WhenIdle())
+            .WaitAsync(s_maxCleanupTime)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, long resendAt, CancellationToken cancellationToken)

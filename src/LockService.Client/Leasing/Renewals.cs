@@ -42,7 +42,11 @@ internal sealed partial class Renewals(
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan
             );
-            var entry = new Entry(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() };
+            var entry = new Entry(lease, ttl, new WeakReference(holder))
+            {
+                DueIn = lease.Remaining - (ttl * 2 / 3),
+                SetAt = clock.GetTimestamp(),
+            };
             _held.Add(lease, entry);
             FireWithin(entry.DueIn);
         }

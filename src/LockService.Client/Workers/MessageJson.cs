@@ -29,7 +29,9 @@ internal static class MessageJson
 
     /// <exception cref="NotSupportedException">The body would not arrive whole.</exception>
     internal static JsonText Serialize<T>(T body, JsonSerializerOptions options) =>
-        body is JsonText json ? json : new JsonText(JsonSerializer.SerializeToUtf8Bytes(body, WholeValues.ContractFor(body, TypeInfo<T>(options))));
+        body is JsonText json
+            ? json
+            : new JsonText(JsonSerializer.SerializeToUtf8Bytes(body, WholeValues.ContractFor(body, TypeInfo<T>(options))));
 
     /// <exception cref="NotSupportedException">The options have no metadata for the type.</exception>
     internal static Func<JsonText, T> Deserializer<T>(JsonSerializerOptions options)

@@ -39,7 +39,8 @@ internal sealed class PartitionWorker(
                 last = next;
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && (stop.IsCancellationRequested || lease.IsGivenUp))
+        catch (Exception e)
+            when (e is OperationCanceledException or ObjectDisposedException && (stop.IsCancellationRequested || lease.IsGivenUp))
         {
             // The caller cancelled, the lease ended or a task failed. The code below distinguishes these.
         }

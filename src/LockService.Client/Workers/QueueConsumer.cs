@@ -164,7 +164,9 @@ internal sealed partial class QueueConsumer(
     {
         try
         {
-            return (await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false)).Read<DequeueReply>().Messages;
+            return (await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false))
+                .Read<DequeueReply>()
+                .Messages;
         }
         catch (OperationCanceledException e) when (e is not CancelledInQueueException)
         {
@@ -192,9 +194,7 @@ internal sealed partial class QueueConsumer(
                 .SetTag("messaging.destination.name", span.GetTagItem(ClientTelemetry.NameTag))
                 .SetTag("messaging.message.id", message.MessageId);
             bool mayStart = !stopping.IsCancellationRequested && lease.IsHeld;
-            Failure? failure = mayStart
-                ? await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false)
-                : s_unstarted;
+            Failure? failure = mayStart ? await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false) : s_unstarted;
             if (failure is { Outcome: not NackOutcome.Released })
             {
                 span?.SetStatus(ActivityStatusCode.Error, failure.Reason);
@@ -329,11 +329,7 @@ internal sealed partial class QueueConsumer(
         [LoggerMessage(3, LogLevel.Warning, "Could not extend the leases of dequeued messages, so they will be delivered again: {Reason}")]
         internal static partial void NotExtended(ILogger logger, string reason);
 
-        [LoggerMessage(
-            4,
-            LogLevel.Warning,
-            "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it."
-        )]
+        [LoggerMessage(4, LogLevel.Warning, "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it.")]
         internal static partial void HandlerCancelled(ILogger logger, string id);
 
         [LoggerMessage(5, LogLevel.Warning, "The handler rejected message {Id}. Making it a dead letter.")]
@@ -342,7 +338,11 @@ internal sealed partial class QueueConsumer(
         [LoggerMessage(6, LogLevel.Warning, "The handler failed after it had acknowledged message {Id}, which is not delivered again.")]
         internal static partial void FailedAfterAck(ILogger logger, Exception failure, string id);
 
-        [LoggerMessage(7, LogLevel.Warning, "The consumer stopped with unfinished handlers or acks. Their messages may be delivered again.")]
+        [LoggerMessage(
+            7,
+            LogLevel.Warning,
+            "The consumer stopped with unfinished handlers or acks. Their messages may be delivered again."
+        )]
         internal static partial void Unfinished(ILogger logger);
     }
 }

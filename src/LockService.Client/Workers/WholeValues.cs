@@ -123,14 +123,20 @@ internal static class WholeValues
         }
 
         PropertyInfo? added = type.GetProperties(Public)
-            .FirstOrDefault(property => !IsFromFramework(property.DeclaringType!) && BackingField(property) is not null && IsUnmarked(property));
+            .FirstOrDefault(property =>
+                !IsFromFramework(property.DeclaringType!) && BackingField(property) is not null && IsUnmarked(property)
+            );
         return added is null ? null : $"its property {added.Name}, because a collection is written as its items";
     }
 
     /// <summary>The serializer writes a member without a public setter, but skips it when it reads. Computed properties stay skipped.</summary>
     private static void AddSetters(JsonTypeInfo contract)
     {
-        foreach (JsonPropertyInfo member in contract.Properties.Where(member => member is { Get: not null, Set: null, AssociatedParameter: null }))
+        foreach (
+            JsonPropertyInfo member in contract.Properties.Where(member =>
+                member is { Get: not null, Set: null, AssociatedParameter: null }
+            )
+        )
         {
             member.Set = member.AttributeProvider switch
             {

@@ -61,7 +61,10 @@ public sealed class ReleaseTests
         using var resume = new ManualResetEventSlim();
         held.Lost.Register(resume.Wait);
 
-        await Eventually.CompletesAsync("the client is disposed", Task.WhenAll(client.DisposeAsync().AsTask(), held.DisposeAsync().AsTask()));
+        await Eventually.CompletesAsync(
+            "the client is disposed",
+            Task.WhenAll(client.DisposeAsync().AsTask(), held.DisposeAsync().AsTask())
+        );
 
         resume.Set();
         Assert.Contains(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");

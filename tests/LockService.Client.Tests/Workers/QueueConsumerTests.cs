@@ -179,7 +179,19 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
         Task consuming = client.Queues.ConsumeAsync(
             _queue,
             (message, lost) =>
-                client.Transactions.RunAsync(new() { Then = [new() { Ack = new() { Queue = _queue, LeaseIds = [message.LeaseId] } }] }, lost),
+                client.Transactions.RunAsync(
+                    new()
+                    {
+                        Then =
+                        [
+                            new()
+                            {
+                                Ack = new() { Queue = _queue, LeaseIds = [message.LeaseId] },
+                            },
+                        ],
+                    },
+                    lost
+                ),
             null,
             _stop.Token
         );

@@ -85,7 +85,11 @@ public sealed partial class WholeValuesTests
         var options = new JsonSerializerOptions { DictionaryKeyPolicy = JsonNamingPolicy.SnakeCaseLower };
 
         Assert.Equal("""{"a_key":1}""", Write(new Dictionary<string, int> { ["AKey"] = 1 }, options).ToString());
-        Assert.Contains("IncludeFields", Assert.Throws<NotSupportedException>(() => Write((1, 2), options)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "IncludeFields",
+            Assert.Throws<NotSupportedException>(() => Write((1, 2), options)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Throws<NotSupportedException>(() => Write((1, 2), OrderJson.Default.Options));
         Assert.Throws<NotSupportedException>(() => Read<(int, int)>(Write((1, 2)), options));
     }
@@ -99,7 +103,18 @@ public sealed partial class WholeValuesTests
 
         await Assert.ThrowsAnyAsync<JsonException>(() => client.Queues.EnqueueAsync("q", text));
         await Assert.ThrowsAnyAsync<JsonException>(() =>
-            client.Transactions.RunAsync(new() { Then = [new() { PutConfig = new() { Key = "k", Value = text } }] })
+            client.Transactions.RunAsync(
+                new()
+                {
+                    Then =
+                    [
+                        new()
+                        {
+                            PutConfig = new() { Key = "k", Value = text },
+                        },
+                    ],
+                }
+            )
         );
 
         Assert.Empty(service.Addresses);
