@@ -23,6 +23,7 @@ internal static class HttpsSetup
 
     internal static void AddHttps(this WebApplicationBuilder builder)
     {
+        ResolveCertificatePaths(builder.Configuration);
         builder.Services.AddSingleton(_ => new HandshakeSlots(Environment.ProcessorCount));
         builder.Services.AddOptions<KestrelServerOptions>().Configure<IConfiguration, FileReloader, TimeProvider>(Configure);
     }
@@ -49,6 +50,21 @@ internal static class HttpsSetup
                 await next(limited);
             }
         );
+    }
+
+    /// <summary>
+    /// Makes the certificates' paths absolute. Kestrel would resolve a relative path in the content root, which is the program's directory,
+    /// but the service's paths are relative to the working directory.
+    /// </summary>
+    private static void ResolveCertificatePaths(ConfigurationManager configuration)
+    {
+        foreach ((string key, string? path) in configuration.GetSection("Kestrel").AsEnumerable().ToArray())
+        {
+            if (!string.IsNullOrEmpty(path) && ConfigurationPath.GetSectionKey(key).ToUpperInvariant() is "PATH" or "KEYPATH")
+            {
+                configuration[key] = Path.GetFullPath(path);
+            }
+        }
     }
 
     private static void Configure(KestrelServerOptions kestrel, IConfiguration configuration, FileReloader reloader, TimeProvider clock)
@@ -140,9 +156,8 @@ internal static class HttpsSetup
 
     private static IConfigurationSection CertificateOf(IConfigurationSection endpoint) => endpoint.GetSection("Certificate");
 
-    /// <summary>Resolves a path relative to the program's directory, as Kestrel does.</summary>
     private static string? PathIn(IConfigurationSection certificate, string key) =>
-        certificate[key] is { Length: > 0 } path ? Path.Combine(AppContext.BaseDirectory, path) : null;
+        certificate[key] is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 }
 
 /// <summary>The files of one certificate, and the configuration section that names them.</summary>

@@ -79,7 +79,7 @@ internal static class CounterEndpoints
         IncrementResult result = await counters.IncrementAsync(name, options, cancellationToken);
         return result.InRange
             ? TypedResults.Ok(new IncrementReply(name, result.Value, result.Previous, result.ExpiresIn?.ToMilliseconds()))
-            : CounterOutOfRange.WhenChanged(name, result.Value, result.ExpiresIn);
+            : CounterOutOfRange.WhenChanged(name, options, result.Value, result.ExpiresIn);
     }
 
     /// <summary>Get a counter, or wait for a value</summary>

@@ -2,6 +2,7 @@ using System.Reflection;
 using LockService.Api.Http;
 using LockService.Api.Problems;
 using LockService.Contracts.Counters;
+using LockService.Recipes.Counters;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Counters;
@@ -33,8 +34,20 @@ internal sealed class CounterOutOfRange(string sentence, long value, TimeSpan? e
         IEndpointMetadataProvider
 {
     /// <summary>The error for a rejected increment.</summary>
-    internal static CounterOutOfRange WhenChanged(string name, long value, TimeSpan? expiresIn) =>
-        new($"The result would be out of range. The counter '{name}' remains at {value}.", value, expiresIn);
+    internal static CounterOutOfRange WhenChanged(string name, IncrementOptions increment, long value, TimeSpan? expiresIn)
+    {
+        string detail = $"The result would be out of range. The counter '{name}' remains at {value}.";
+
+        // A client that sends a TTL expects the quota to reset. At its initial value, the counter may not exist, and a reset cannot help.
+        if (increment.Ttl is not null && expiresIn is null && value != increment.Initial)
+        {
+            detail +=
+                " This counter never expires, because it has no TTL and a rejected increment does not set one."
+                + $" To reset it, PUT the value {increment.Initial} or delete the counter.";
+        }
+
+        return new(detail, value, expiresIn);
+    }
 
     /// <summary>The error for a read whose range condition was not met in time.</summary>
     internal static CounterOutOfRange WhenRead(string name, long value, TimeSpan? expiresIn) =>

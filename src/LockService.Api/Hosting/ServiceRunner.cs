@@ -8,6 +8,13 @@ namespace LockService.Api.Hosting;
 /// <summary>Runs the application and logs where to find it.</summary>
 internal static partial class ServiceRunner
 {
+    /// <summary>The environment variables that exist only for the fault tests, which run the released executable.</summary>
+    private static readonly (string Name, string Effect)[] s_testVariables =
+    [
+        ("TEST_LOCKSERVICE_STORE_PORT", "It opens a loopback port to the embedded store, without authentication"),
+        ("TEST_LOCKSERVICE_PAGE_ENTRIES", "It changes the page size of long lists of holders and waiters"),
+    ];
+
     /// <summary>
     /// Calls <see cref="WebApplication.RunAsync"/>, but returns at the latest <see cref="GracefulShutdown.Deadline"/> after the shutdown
     /// began. <see cref="HostOptions.ShutdownTimeout"/> cannot enforce that limit, because it does not cover the disposal of services,
@@ -45,6 +52,14 @@ internal static partial class ServiceRunner
     private static void LogStarted(WebApplication app)
     {
         ILogger log = app.Logger;
+        foreach ((string name, string effect) in s_testVariables)
+        {
+            if (Environment.GetEnvironmentVariable(name) is { Length: > 0 } value)
+            {
+                Log.TestVariable(log, name, value, effect);
+            }
+        }
+
         StoreOptions store = app.Services.GetOptions<StoreOptions>();
         switch (store.ToEmbeddedStoreOptions())
         {
@@ -98,5 +113,8 @@ internal static partial class ServiceRunner
 
         [LoggerMessage(6, LogLevel.Warning, "The shutdown was cut short: ZooKeeper or the telemetry collector did not respond in time")]
         internal static partial void DeadlineExceeded(ILogger log);
+
+        [LoggerMessage(7, LogLevel.Warning, "The variable {Name}={Value} is only for LockService's own tests. {Effect}. Unset it")]
+        internal static partial void TestVariable(ILogger log, string name, string value, string effect);
     }
 }

@@ -80,6 +80,12 @@ internal static class SettingsBinder
 
     private static string? FindError(PropertyInfo property, string value)
     {
+        // A bracket without a quote can begin an IPv6 address.
+        if (value.StartsWith('[') && value.AsSpan().ContainsAny('"', '\''))
+        {
+            return Setting.ArrayError;
+        }
+
         Type type = TypeOf(property);
         if (property.GetCustomAttribute<RangeAttribute>() is { } range)
         {

@@ -48,17 +48,12 @@ internal static partial class UnknownSettings
         "applicationName",
     };
 
-    internal static IEnumerable<string> InConfiguration(IConfiguration configuration)
-    {
-        foreach ((string key, string? value) in configuration.AsEnumerable())
-        {
-            if (!string.IsNullOrEmpty(value) && IsMeantForService(key, value) && !IsKnown(key))
-            {
-                string prefix = Section + (SettingsBinder.IsEnvironmentVariable(configuration, key) ? "__" : ":");
-                yield return Describe(SettingsBinder.Spelling(configuration, key), key[EndOfSection(key)..], prefix);
-            }
-        }
-    }
+    internal static IEnumerable<string> InConfiguration(IConfiguration configuration) =>
+        configuration
+            .AsEnumerable()
+            .Where(entry => !string.IsNullOrEmpty(entry.Value) && IsMeantForService(entry.Key, entry.Value) && !IsKnown(entry.Key))
+            .Select(entry => DescribeKey(configuration, entry.Key))
+            .Distinct();
 
     /// <summary>Finds arguments without a value, and unknown arguments that <see cref="InConfiguration"/> does not report.</summary>
     internal static IEnumerable<string> InCommandLine(string[] args)
@@ -87,6 +82,19 @@ internal static partial class UnknownSettings
         // WebApplicationFactory passes each parent section of a setting as an argument with an empty value.
         || key.Equals(Section, StringComparison.OrdinalIgnoreCase)
         || IsMeantForService(key, "");
+
+    private static string DescribeKey(IConfiguration configuration, string key)
+    {
+        string separator = SettingsBinder.IsEnvironmentVariable(configuration, key) ? "__" : ":";
+
+        // The configuration flattens an array into the keys NAME:0, NAME:1 and so on.
+        if (key.Split(':') is [var section, var name, var index, ..] && IsKnown($"{section}:{name}") && int.TryParse(index, out _))
+        {
+            return $"{section}{separator}{name}: {Setting.ArrayError}";
+        }
+
+        return Describe(SettingsBinder.Spelling(configuration, key), key[EndOfSection(key)..], Section + separator);
+    }
 
     private static string Describe(string written, string name, string prefix)
     {

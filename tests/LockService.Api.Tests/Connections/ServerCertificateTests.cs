@@ -50,6 +50,30 @@ public sealed class ServerCertificateTests : IDisposable
         );
     }
 
+    [Theory]
+    [Trait("Category", "Integration")]
+    [InlineData("Certificates:Default")]
+    [InlineData("Endpoints:Secure:Sni:*:Certificate")]
+    public async Task Relative_paths_are_resolved_in_the_working_directory(string section)
+    {
+        (_, string common) = Replace();
+
+        // Kestrel's endpoints replace --urls, so the shell repeats the address in $2 as an endpoint.
+        await using ServiceProcess service = await ServiceProcess.StartPatientAsync(
+            "",
+            ["env", "-C", _directory.FullName, "sh", "-c", """exec "$0" "$@" --Kestrel:Endpoints:Plain:Url "$2" """],
+            [
+                "--LockService:Store=memory",
+                $"--Kestrel:Endpoints:Secure:Url={_common}",
+                $"--Kestrel:{section}:Path=common.crt",
+                $"--Kestrel:{section}:KeyPath=common.key",
+            ]
+        );
+        await Eventually.TrueAsync("both endpoints listen", () => service.Log.Contains("Now listening", StringComparison.Ordinal));
+
+        Assert.Equal(common, await _authority.FindShownAsync(_common));
+    }
+
     [Fact]
     public async Task Handshake_may_take_a_minute()
     {

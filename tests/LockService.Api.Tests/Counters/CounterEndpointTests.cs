@@ -45,6 +45,24 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Theory]
+    [InlineData("""{"value":2}""", """{"max":2,"ttlMs":600000}""", true)]
+    [InlineData("""{"value":0}""", """{"by":-1,"min":0,"initial":5,"ttlMs":600000}""", true)]
+    [InlineData("""{"value":2}""", """{"max":2}""", false)]
+    [InlineData("""{"value":2,"ttlMs":600000}""", """{"max":2,"ttlMs":600000}""", false)]
+    [InlineData(null, """{"by":3,"max":2,"ttlMs":600000}""", false)]
+    public async Task Rejected_increment_with_a_TTL_says_if_the_counter_never_expires(string? counter, string increment, bool expected)
+    {
+        if (counter is not null)
+        {
+            (await PutAsync(counter)).Expect(200);
+        }
+
+        Response response = (await IncrementAsync(increment)).ExpectProblem(409, "counter-out-of-range");
+
+        Assert.Equal(expected, response.Body.Contains("never expires", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(0L)]
     [InlineData(34_560_000_001L)]
     public async Task TTL_outside_its_range_is_rejected(long ttlMs)

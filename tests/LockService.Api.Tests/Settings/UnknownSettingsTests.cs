@@ -83,10 +83,17 @@ public sealed partial class UnknownSettingsTests
     }
 
     [Theory]
-    [InlineData(
-        "LockService:AllowedHosts:0",
-        "LockService:AllowedHosts:0: there is no such setting. Did you mean LockService:AllowedHosts?"
-    )]
+    [InlineData("AllowedHosts", "__0=a", "__1=b")]
+    [InlineData("AllowedHosts", "=[\"a\", \"b\"]")]
+    [InlineData("Bridges", "__0__Path=/a")]
+    public void Array_gets_one_error_that_says_how_to_write_a_list(string name, params string[] entries) =>
+        Assert.Equal(
+            $"LockService__{name}: {Setting.ArrayError}",
+            Assert.Single(ErrorsOf([], [.. entries.Select(entry => $"LockService__{name}{entry}")]))
+        );
+
+    [Theory]
+    [InlineData("LockService:AllowedHosts:0", $"LockService:AllowedHosts: {Setting.ArrayError}")]
     [InlineData("LockServices:Root", "LockServices:Root: there is no such setting. Did you mean LockService:Root?")]
     [InlineData("StockService:Root", null)]
     [InlineData("ClockService:Url", null)]

@@ -86,7 +86,7 @@ internal static class TransactionEndpoints
         (rejected.Result.Rejection, rejected.Operation) switch
         {
             (OperationRejection.OutOfRange, TransactionOperation.Increment increment) => CounterOutOfRange
-                .WhenChanged(increment.Name, rejected.Result.Value!.Value, rejected.Result.ExpiresIn)
+                .WhenChanged(increment.Name, increment.Options, rejected.Result.Value!.Value, rejected.Result.ExpiresIn)
                 .At(rejected.Index),
             (OperationRejection.QueueFull, TransactionOperation.Enqueue enqueue) => throw new ProblemException(
                 new ProblemResult(QueueProblems.Full, $"The queue '{enqueue.Queue}' is full.").At(rejected.Index)
