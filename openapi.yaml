@@ -7010,7 +7010,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The new time to live in milliseconds, counted from when you send this request. A lease''s TTL never decreases: if this is omitted or shorter, the lease is renewed for its current TTL, which the response reports.'
+          description: 'The new time to live in milliseconds, counted from when you send this request. If this is omitted or shorter than the lease''s current TTL, the lease is renewed for its current TTL. Rely on the TTL in the response, which is shorter when a lock nears its `maxHoldMs`.'
           format: int64
       additionalProperties: false
       description: A request to renew several leases.
@@ -7054,7 +7054,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The new time to live in milliseconds, counted from when you send this request. A lease''s TTL never decreases: if this is omitted or shorter, the lease is renewed for its current TTL, which the response reports.'
+          description: 'The new time to live in milliseconds, counted from when you send this request. If this is omitted or shorter than the lease''s current TTL, the lease is renewed for its current TTL. Rely on the TTL in the response, which is shorter when a lock nears its `maxHoldMs`.'
           format: int64
       additionalProperties: false
       description: A request to renew a lease.

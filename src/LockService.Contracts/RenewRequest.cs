@@ -11,8 +11,9 @@ public sealed record RenewRequest
     public string LeaseId { get; set; } = "";
 
     /// <summary>
-    /// The new time to live in milliseconds, counted from when you send this request. A lease's TTL never decreases: if this is
-    /// omitted or shorter, the lease is renewed for its current TTL, which the response reports.
+    /// The new time to live in milliseconds, counted from when you send this request. If this is omitted or shorter than the
+    /// lease's current TTL, the lease is renewed for its current TTL. Rely on the TTL in the response, which is shorter when a lock
+    /// nears its `maxHoldMs`.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? TtlMs { get; set; }

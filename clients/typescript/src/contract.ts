@@ -3007,7 +3007,7 @@ export interface components {
             leaseIds: string[];
             /**
              * Format: int64
-             * @description The new time to live in milliseconds, counted from when you send this request. A lease's TTL never decreases: if this is omitted or shorter, the lease is renewed for its current TTL, which the response reports.
+             * @description The new time to live in milliseconds, counted from when you send this request. If this is omitted or shorter than the lease's current TTL, the lease is renewed for its current TTL. Rely on the TTL in the response, which is shorter when a lock nears its `maxHoldMs`.
              */
             ttlMs?: null | number;
         };
@@ -3029,7 +3029,7 @@ export interface components {
             leaseId: string;
             /**
              * Format: int64
-             * @description The new time to live in milliseconds, counted from when you send this request. A lease's TTL never decreases: if this is omitted or shorter, the lease is renewed for its current TTL, which the response reports.
+             * @description The new time to live in milliseconds, counted from when you send this request. If this is omitted or shorter than the lease's current TTL, the lease is renewed for its current TTL. Rely on the TTL in the response, which is shorter when a lock nears its `maxHoldMs`.
              */
             ttlMs?: null | number;
         };

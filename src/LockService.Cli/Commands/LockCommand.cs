@@ -79,7 +79,7 @@ internal static class LockCommand
     {
         Option<Duration> ttl = Duration.CreateOption(
             "--ttl",
-            "A longer TTL, up to 24h. A TTL never decreases. Default: unchanged.",
+            "A longer TTL, up to 24h. A shorter one is ignored. Default: unchanged.",
             isTtl: true
         );
         const string Description = "Renew a lease. Exits with 124 if it has expired or was revoked.";

@@ -31,7 +31,7 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// <para>
 /// Sources: see <see cref="SlidingWindow"/> and <see cref="TokenBucket"/>. An instance knows the <see cref="SharedClock"/> only to within a
 /// lower and an upper bound. As in Spanner's commit wait, a take is recorded at the upper bound, and the response is delayed until the
-/// lower bound has reached the due time. Clock error therefore delays a caller instead of letting it proceed early.
+/// lower bound has reached the due time. A caller can therefore proceed early only by the difference between synchronized instances.
 /// </para>
 /// <para>
 /// Not guaranteed: if an instance misses the notification of a refund, its waiters wait until their original due times although their

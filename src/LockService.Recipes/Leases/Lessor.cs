@@ -26,7 +26,7 @@ namespace LockService.Recipes.Leases;
 /// </item>
 /// <item>
 /// <b>Validity.</b> The client may rely on a grant or renewal for <see cref="LeaseGrant.Waited"/> plus <see cref="LeaseGrant.Ttl"/> from
-/// when it sent the request. Only a release or a revocation frees the resource sooner. The TTL never decreases (<see cref="Renewer"/>).
+/// when it sent the request. Only a release or a revocation frees the resource sooner. No renewal shortens a lease (<see cref="Renewer"/>).
 /// </item>
 /// <item>
 /// <b>Expiry.</b> A lease ends when an instance has seen it unrenewed for one TTL, not counting outages

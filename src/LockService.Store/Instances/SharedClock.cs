@@ -31,7 +31,10 @@ namespace LockService.Store.Instances;
 /// </list>
 /// <para>
 /// Callers wait for <see cref="KnownAsync"/>, record start times with <see cref="Latest"/> and check end times against <see cref="Now"/>.
-/// Uncertainty then only lengthens a duration, except for errors below <see cref="MinExchangeMs"/>, which are ignored.
+/// The uncertainty of step 3 then only lengthens a duration. The difference between synchronized instances can still shorten one. An
+/// instance lags behind the writer by two round trips. If a lagging instance becomes the writer, the others keep their lead, even after a
+/// slow network has recovered. Only a lead above 250 ms (<see cref="BackupTickMs"/> minus <see cref="TickMs"/>) is reliably corrected,
+/// because the instance that is ahead then writes first.
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>

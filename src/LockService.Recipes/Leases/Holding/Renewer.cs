@@ -19,8 +19,8 @@ namespace LockService.Recipes.Leases.Holding;
 /// A renewal that raises the TTL also writes the document (<see cref="Holder.TtlMs"/>). Each request has its
 /// own <see cref="Renewal"/> object.
 /// <para>
-/// The TTL never decreases. A renewal can be delayed and commit after a later one. If it could lower the TTL, the lease would expire while
-/// its holder still relies on the later response.
+/// The stored TTL never decreases. A renewal can be delayed and commit after a later one. If it could lower the TTL, the lease would expire
+/// while its holder still relies on the later response. A response reports less than that TTL when the maximum hold time is nearer.
 /// </para>
 /// </remarks>
 internal sealed class Renewer(

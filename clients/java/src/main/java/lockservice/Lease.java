@@ -115,8 +115,8 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Renews the lease and raises its TTL, up to 24 hours, for later renewals too. A TTL never decreases: with a smaller value, the lease
-     * is renewed for its current TTL.
+     * Renews the lease and raises its TTL, up to 24 hours, for later renewals too. With a smaller value, the lease is renewed for its
+     * current TTL. A lock's maximum hold time limits every renewal.
      *
      * @throws LeaseLostException if the lease is not held
      */
