@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      systems:
+        description: The runners for "dotnet test", as a JSON array.
+        type: string
+        required: true
 
 permissions:
   contents: read
@@ -18,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
+        os: ${{ fromJSON(inputs.systems || '["ubuntu-latest", "macos-latest", "windows-latest"]') }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -46,6 +51,23 @@ jobs:
           dotnet-version: 10.0.x
       - run: dotnet tool restore
       - run: dotnet csharpier check src tests benchmarks
+
+  # The only test with the official base images. tests/run.sh --deploy uses stand-ins.
+  compose:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker compose -f deploy/compose.yaml up --build --wait
+      - run: tests/five-calls.sh http://localhost:8080
+      - name: Make the same calls with the embedded store, over IPv6
+        run: |
+          docker run --detach --name embedded --network host --env ASPNETCORE_HTTP_PORTS=8081 \
+            --env LockService__Store=embedded --env LockService__Anonymous=true lockservice
+          curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors 'http://[::1]:8081/readyz'
+          tests/five-calls.sh 'http://[::1]:8081'
+      - if: failure()
+        run: docker ps --all --quiet | xargs -r -n 1 docker logs --tail 200
 
   integration:
     runs-on: ubuntu-latest

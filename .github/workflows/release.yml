@@ -7,16 +7,14 @@ on:
 permissions:
   contents: read
 
-jobs:
-  ci:
-    uses: ./.github/workflows/ci.yml
+env:
+  REGISTRY: ${{ vars.CONTAINER_REGISTRY }}
 
-  packages:
-    needs: ci
+# Only the last job may publish, and it starts when everything has been tested and built.
+jobs:
+  check:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
-    permissions:
-      contents: write
+    timeout-minutes: 5
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,6 +23,27 @@ jobs:
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - name: Check that the release has a baseline
         run: test -d "tests/integration/baselines/${GITHUB_REF_NAME#v}"
+      - name: Check that the registry is set
+        run: echo "${REGISTRY:?Set the repository variable CONTAINER_REGISTRY, as docs/CONTRIBUTING.md describes.}"
+
+  ci:
+    needs: check
+    uses: ./.github/workflows/ci.yml
+    with:
+      # Only Linux gates a release. macOS and Windows run and report on every push to main.
+      systems: '["ubuntu-latest"]'
+
+  packages:
+    needs: check
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Point the chart to the released image
+        run: |
+          sed -i "s|^  repository: .*|  repository: $REGISTRY/${GITHUB_REPOSITORY,,}|" deploy/helm/values.yaml
       # Built on Debian 12, so that the native executables do not depend on the runner's newer glibc. Those for arm64 are cross-compiled.
       - name: Build the packages
         run: |
@@ -33,40 +52,51 @@ jobs:
             ln -s /tmp/tools/bin/helm /tmp/tools/bin/syft /tmp/tools/bin/node /tmp/tools/bin/npm /usr/local/bin
             apt-get update && apt-get install -y --no-install-recommends clang crossbuild-essential-arm64
             deploy/package.sh"
-      - name: Attach the packages and their debug symbols to the release
-        env:
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          gh release view "$GITHUB_REF_NAME" > /dev/null || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
-          gh release upload "$GITHUB_REF_NAME" artifacts/packages/* --clobber
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: artifacts/packages
+          if-no-files-found: error
 
   image:
-    needs: packages
+    needs: check
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    permissions:
-      contents: read
-      packages: write
-    env:
-      REGISTRY: ${{ vars.CONTAINER_REGISTRY }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Log in to the repository's container registry
-        env:
-          TOKEN: ${{ github.token }}
-        run: |
-          : "${REGISTRY:?Set the repository variable CONTAINER_REGISTRY, as docs/CONTRIBUTING.md describes, and run this job again.}"
-          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
       - uses: docker/setup-buildx-action@v3
-      - name: Check that the image grants a lock
+      - name: Build the image
         run: |
-          docker buildx build --load --tag lockservice .
-          docker run --detach --publish 127.0.0.1:8080:8080 --env LockService__Store=embedded --env LockService__Anonymous=true lockservice
-          curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors -X POST http://localhost:8080/v1/locks/smoke/acquire
+          docker buildx build --platform linux/amd64,linux/arm64 --sbom=true --build-arg REVISION="$GITHUB_SHA" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --output type=oci,dest=image.tar .
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image
+          path: image.tar
+          if-no-files-found: error
+
+  # If a step fails, run this job again. The release stays a draft until the last step.
+  publish:
+    needs: [ci, packages, image]
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+      - name: Attach the packages to a draft release
+        run: |
+          gh release view "$GITHUB_REF_NAME" > /dev/null || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes
+          gh release upload "$GITHUB_REF_NAME" packages/* --clobber
       - name: Push the image
         run: |
-          docker buildx build --platform linux/amd64,linux/arm64 --sbom=true --push --build-arg REVISION="$GITHUB_SHA" \
-            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
-            --tag "$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}" .
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          skopeo copy --all oci-archive:image/image.tar "docker://$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+      - name: Publish the release
+        run: gh release edit "$GITHUB_REF_NAME" --draft=false

@@ -14,13 +14,7 @@ sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$REPOSITORY/deplo
 docker-compose up --detach --no-build --pull never
 eventually podman healthcheck run lockservice-lockservice-1
 
-# The five calls, as the README makes them: at localhost, without a key.
-api=localhost:$PORT/v1
-lease="{$(curl -fsS "$api/locks/report/acquire" --json '{"ttlMs":600000}' | grep -o '"leaseId":"[^"]*"')}"
-curl -fsS "$api/locks/report/renew" --json "$lease"
-curl -fsS "$api/locks/report/release" --json "$lease"
-prints '"value":1,' curl -fsS -X POST "$api/counters/orders/increment"
-curl -fsS "$api/queues/jobs/enqueue" --json '{"body":"hello"}'
+"$REPOSITORY/tests/five-calls.sh" "http://localhost:$PORT"
 
 for i in 1 2 3; do
   docker-compose kill zookeeper$i
