@@ -1,6 +1,7 @@
 # syntax=docker/dockerfile:1
 
 # Build from the repository root: docker build -t lockservice .
+# The build needs BuildKit (Docker 23 or later with the buildx plugin) or Podman, about 2 GB of memory, and several minutes.
 # The SDK cross-compiles on the build machine's platform and the final stage runs no commands, so multi-platform builds need no emulator.
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
@@ -15,6 +16,7 @@ RUN --mount=type=cache,target=/root/.nuget/packages,sharing=locked \
     if [ "$TARGETARCH" = arm64 ]; then machine=aarch64; else machine=x86_64; fi \
     && dotnet publish src/LockService.Api --arch "$TARGETARCH" --output /publish -p:ObjCopyName="$machine-linux-gnu-objcopy" \
     && install -D /publish/LockService.Api /app/lockservice \
+    && install -D -m 644 -t /app/licenses /publish/licenses/* \
     && install -m 644 /publish/libe_sqlite3.so artifacts/bin/LockService.Api/*/LockService.Api.deps.json /app
 # The embedded store's data directory is created here because the final image has no shell. It is nested in /state because COPY preserves
 # the mode of a directory's contents, but not of the directory itself.

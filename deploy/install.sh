@@ -40,7 +40,7 @@ case "$(uname -s) $(uname -m)" in
   "Linux aarch64") platform=linux-arm64 ;;
   "Darwin x86_64") platform=osx-x64 ;;
   "Darwin arm64") platform=osx-arm64 ;;
-  *) fail "there is no package for $(uname -s) $(uname -m). On Windows, put lockctl-win-x64.exe on the PATH as lockctl.exe." ;;
+  *) fail "there is no package for $(uname -s) $(uname -m). On Windows, unpack lockctl-win-x64.tar.gz into a folder on the PATH." ;;
 esac
 
 work=$(mktemp -d)
@@ -66,17 +66,19 @@ completion() {
 get SHA256SUMS
 mkdir -p "$prefix/bin"
 for program in "$@"; do
-  file=$program-$platform
-  [ "$program" != lockservice ] || file=$file.tar.gz
+  file=$program-$platform.tar.gz
   get "$file"
   (is_intact "$file") || fail "$file is damaged: its checksum does not match SHA256SUMS. Download it again."
+  mkdir -p "$work/$program" "$prefix/share/doc/$program"
+  tar -C "$work/$program" -xozf "$work/$file"
+  install -m 644 "$work/$program"/licenses/* "$prefix/share/doc/$program"
   if [ "$program" = lockservice ]; then
     # SQLite's library must stay beside the executable.
     mkdir -p "$prefix/lib/lockservice"
-    tar -C "$prefix/lib/lockservice" -xozf "$work/$file"
+    install -m 755 "$work/lockservice/lockservice" "$work"/lockservice/*e_sqlite3.* "$prefix/lib/lockservice"
     ln -sf ../lib/lockservice/lockservice "$prefix/bin/lockservice"
   else
-    install -m 755 "$work/$file" "$prefix/bin/$program"
+    install -m 755 "$work/lockctl/lockctl" "$prefix/bin"
     completion bash "$prefix/share/bash-completion/completions/lockctl"
     completion zsh "$prefix/share/zsh/site-functions/_lockctl"
     completion fish "$prefix/share/fish/vendor_completions.d/lockctl.fish"

@@ -13,6 +13,8 @@
 # clang and Debian's crossbuild-essential-arm64 or -amd64. The executables for macOS are native if they are built on macOS. All others
 # bundle the .NET runtime and need no C compiler; PublishAot=false in the environment selects that for every platform.
 #
+# A native build of the service needs about 2 GB of memory, and five minutes on two cores.
+#
 # The script installs nothing. Besides the .NET SDK it needs dpkg-deb for the Debian packages, python3 with setuptools and wheel for the
 # Python client, npm for the TypeScript client, Maven for the Java client (mvn, or the program in $MVN), helm for the chart, and syft for
 # the SBOM. If a package fails, the script reports why, builds the others, and exits with 1.
@@ -42,18 +44,27 @@ require() {
 build() {
   title=$1
   shift
-  printf '%s: ' "$title"
+  # A whole line, because CI logs and pipes do not show an unfinished one.
+  echo "Building: $title"
+  started=$(date +%s)
   # Not inside an "if", where the shell would ignore "set -e".
   (set -e; "$@") > "$work/log" 2>&1
   result=$?
   if [ "$result" -eq 0 ]; then
-    echo built
+    echo "  done in $(($(date +%s) - started)) s"
   else
-    echo FAILED
+    echo "  FAILED"
     { grep -w -e error -e ERROR "$work/log" || tail -n 5 "$work/log"; } | uniq | head -n 5 | sed 's/^ */  /'
     status=1
   fi
 }
+
+# archive NAME FILE...: packs files of the current directory, and the licenses that "dotnet publish" has put there.
+archive() (
+  name=$1
+  shift
+  COPYFILE_DISABLE=1 tar -czf "$output/$name.tar.gz" "$@" ./licenses
+)
 
 # run_dotnet COMMAND PROJECT OPTION...: builds in a directory of its own, so that it can run beside other builds.
 run_dotnet() (
@@ -92,8 +103,10 @@ publish() (
   add_to_sbom "$name-$platform" "$builds/bin/$project/release_$platform/$assembly.deps.json"
   cd "$work/$name-$platform" || exit
   [ "$assembly" = "$name" ] || mv "$assembly$exe" "$name$exe"
+  chmod 755 "$name$exe" licenses
+  chmod 644 licenses/*
   for symbols in "$assembly.dbg" "$assembly.dsym"; do
-    [ ! -e "$symbols" ] || tar -czf "$output/$name-symbols-$platform.tar.gz" "$symbols"
+    [ ! -e "$symbols" ] || archive "$name-symbols-$platform" "./$symbols"
   done
 )
 
@@ -111,16 +124,16 @@ lockctl_executable() {
   command -v clang || command -v gcc || PublishAot=false
   publish lockctl LockService.Cli lockctl "$1"
   cd "$work/lockctl-$1" || exit
-  install "lockctl$exe" "$output/lockctl-$1$exe"
+  archive "lockctl-$1" "./lockctl$exe"
   [ "$platforms" != "$here" ] || install "lockctl$exe" "$output"
 }
 
-# lockservice_executable PLATFORM: an archive, because the embedded store needs SQLite's library beside the executable.
+# lockservice_executable PLATFORM: the embedded store needs SQLite's library beside the executable.
 lockservice_executable() {
   publish lockservice LockService.Api LockService.Api "$1" -p:PublishReadyToRun=true
   cd "$work/lockservice-$1" || exit
-  chmod 755 "lockservice$exe" ./*e_sqlite3.*
-  tar -czf "$output/lockservice-$1.tar.gz" "./lockservice$exe" ./*e_sqlite3.*
+  chmod 755 ./*e_sqlite3.*
+  archive "lockservice-$1" "./lockservice$exe" ./*e_sqlite3.*
   [ "$platforms" != "$here" ] || install "lockservice$exe" ./*e_sqlite3.* "$output"
 }
 
@@ -132,14 +145,15 @@ install_file() {
 
 # completion SHELL TARGET
 completion() {
-  "$output/lockctl-$here" completion "$1" > "$work/completion"
+  "$work/lockctl-$here/lockctl" completion "$1" > "$work/completion"
   install_file 644 "$work/completion" "$2"
 }
 
-# debian_package NAME ARCHITECTURE ROOT: packs the directory ROOT. Standard input has the package-specific control fields.
+# debian_package NAME ARCHITECTURE ROOT PLATFORM: packs the directory ROOT. Standard input has the package-specific control fields.
 debian_package() {
-  install_file 644 "$repository/LICENSE" "$3/usr/share/doc/$1/copyright"
-  mkdir -p "$3/DEBIAN"
+  mkdir -p "$3/DEBIAN" "$3/usr/share/doc/$1"
+  # One file, because minimal systems install nothing else from /usr/share/doc.
+  (cd "$work/$1-$4/licenses" && tail -n +1 -- *) > "$3/usr/share/doc/$1/copyright"
   printf '%s\n' "Package: $1" "Version: $version" "Architecture: $2" "Maintainer: LockService" "Section: net" "Priority: optional" \
     > "$3/DEBIAN/control"
   cat >> "$3/DEBIAN/control"
@@ -151,11 +165,11 @@ lockctl_deb() {
   require dpkg-deb
   umask 022
   root=$work/lockctl-deb-$1
-  install_file 755 "$output/lockctl-$2" "$root/usr/bin/lockctl"
+  install_file 755 "$work/lockctl-$2/lockctl" "$root/usr/bin/lockctl"
   completion bash "$root/usr/share/bash-completion/completions/lockctl"
   completion zsh "$root/usr/share/zsh/vendor-completions/_lockctl"
   completion fish "$root/usr/share/fish/vendor_completions.d/lockctl.fish"
-  debian_package lockctl "$1" "$root" << END
+  debian_package lockctl "$1" "$root" "$2" << END
 Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6
 Recommends: libssl3 | libssl3t64 | libssl1.1, ca-certificates
 Description: command-line client for LockService
@@ -170,7 +184,7 @@ lockservice_deb() {
   umask 022
   root=$work/lockservice-deb-$1
   mkdir -p "$root/usr/lib/lockservice"
-  tar -C "$root/usr/lib/lockservice" -xzf "$output/lockservice-$2.tar.gz"
+  install "$work/lockservice-$2/lockservice" "$work/lockservice-$2/libe_sqlite3.so" "$root/usr/lib/lockservice"
   mkdir "$root/usr/bin"
   ln -s ../lib/lockservice/lockservice "$root/usr/bin/lockservice"
   install_file 644 "$repository/deploy/lockservice.service" "$root/usr/lib/systemd/system/lockservice.service"
@@ -179,7 +193,7 @@ lockservice_deb() {
   install_file 755 "$repository/deploy/debian/postinst" "$root/DEBIAN/postinst"
   install_file 755 "$repository/deploy/debian/prerm" "$root/DEBIAN/prerm"
   echo /etc/lockservice/environment > "$root/DEBIAN/conffiles"
-  debian_package lockservice "$1" "$root" << END
+  debian_package lockservice "$1" "$root" "$2" << END
 Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6, libssl3 | libssl3t64, passwd
 Recommends: ca-certificates, lockctl
 Description: locks, counters, queues and leader election over HTTP
@@ -245,6 +259,9 @@ java_client() {
   require "${MVN:-mvn}"
   copy_client java
   "${MVN:-mvn}" --batch-mode --quiet --file "$work/lockservice-java" -Dmaven.test.skip=true package
+  # The Javadoc plugin ignores the POM's resources.
+  jar --update --file "$work/lockservice-java/target/lockservice-client-$version-javadoc.jar" \
+    -C "$work/lockservice-java/target/classes" META-INF/LICENSE
   for suffix in .jar -sources.jar -javadoc.jar; do
     cp "$work/lockservice-java/target/lockservice-client-$version$suffix" "$output"
   done
@@ -325,7 +342,7 @@ for part in "$@"; do
     lockctl | lockservice)
       for platform in $platforms; do
         if [ "$platform" = win-x64 ]; then exe=.exe; else exe=; fi
-        build "$part for $platform" "${part}_executable" "$platform"
+        build "$part for $platform (this can take several minutes)" "${part}_executable" "$platform"
         [ "$result" -eq 0 ] || continue
         # A machine without dpkg has no use for a Debian package of its own.
         [ "$platforms" != "$here" ] || command -v dpkg-deb > /dev/null || continue

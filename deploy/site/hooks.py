@@ -19,6 +19,7 @@ ELSEWHERE = {
     "src/LockService.EmbeddedStore/README.md": "architecture-embedded-store.md",
     "CHANGELOG.md": "changelog.md",
     "LICENSE": "license.md",
+    "THIRD-PARTY-NOTICES.txt": "third-party-notices.txt",
     "examples/README.md": "examples.md",
     "clients/README.md": "client-rules.md",
     "clients/java/README.md": "java-client.md",

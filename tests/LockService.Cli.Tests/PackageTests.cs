@@ -25,6 +25,8 @@ public sealed class PackageTests(ServiceFixture service) : IDisposable
         lockctl counter increment packaged
         dpkg-deb --extract packages/lockctl_*.deb debian
         cmp own/bin/lockctl debian/usr/bin/lockctl
+        ls own/share/doc/lockctl/{LICENSE,THIRD-PARTY-NOTICES{,.Microsoft.NETCore.App}.txt} > log
+        grep -q DistributedLock debian/usr/share/doc/lockctl/copyright
         echo >> packages/lockctl-linux-*
         sh packages/install.sh --prefix "$PWD/damaged" 2>&1 | grep -o 'is damaged'
         ls damaged/bin

@@ -83,6 +83,12 @@ public sealed class DotnetPackageTests : IDisposable
     public async Task Test_host_runs_in_a_new_project_and_ignores_the_settings_of_that_project()
     {
         await PackAsync("dotnet-testhost");
+        foreach (string file in Directory.GetFiles($"{_folder}/packages", "*.nupkg"))
+        {
+            await using ZipArchive package = await ZipFile.OpenReadAsync(file);
+            Assert.True(package.GetEntry("LICENSE") is not null, $"{file} has no license.");
+        }
+
         await File.WriteAllTextAsync($"{_folder}/Program.csproj", TestHostProject);
         await File.WriteAllTextAsync(
             $"{_folder}/Program.cs",

@@ -37,6 +37,7 @@ public sealed class JavaClientTests(ConformanceService service) : IClassFixture<
             {
                 await using ZipArchive archive = await ZipFile.OpenReadAsync(Assert.Single(output.GetFiles(jar)).FullName);
                 Assert.Contains($"lockservice/LockServiceClient.{extension}", archive.Entries.Select(entry => entry.FullName));
+                Assert.NotNull(archive.GetEntry("META-INF/LICENSE"));
             }
         }
         finally
