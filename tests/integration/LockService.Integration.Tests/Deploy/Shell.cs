@@ -44,6 +44,7 @@ internal sealed class Shell : IAsyncDisposable
         };
         ServiceProcess.HideTestVariables(start);
         start.Environment["SERVICE"] = ServiceProcess.Executable;
+        start.Environment["AS_USER"] = string.Join(' ', OrdinaryUser.Prefix);
         start.Environment["PORT"] = $"{FreePort.Next()}";
         start.Environment["OTHER_PORT"] = $"{FreePort.Next()}";
         File.WriteAllText(OutputFile, "");

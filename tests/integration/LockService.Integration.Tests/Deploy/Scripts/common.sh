@@ -1,4 +1,5 @@
 # Sourced before every script in this directory. A script runs in an empty directory, and processes that it leaves running are killed.
+# Outside a container, start our programs with the prefix $AS_USER: it sets a soft limit of 1,024 open files, and drops all privileges.
 set -Eeuo pipefail
 trap 'echo "Failed at line $LINENO of ${BASH_SOURCE[0]:-the script}: $BASH_COMMAND" >&2' ERR
 SCRIPTS=$(dirname "${BASH_SOURCE[0]}")

@@ -6,7 +6,7 @@ eventually test -S podman.sock
 while sleep 2; do
   podman ps --quiet | xargs -r -n 1 podman healthcheck run || true
 done &> /dev/null &
-# A loaded test machine can take longer to start than start_period allows.
+# A loaded test machine can take longer to start than start_period allows. The GitHub workflow runs the file unchanged.
 sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$REPOSITORY/deploy/compose.yaml" > compose.yaml
 
 # Every container rotates its log.

@@ -1,14 +1,16 @@
 # Sets up rootful Podman with its storage in artifacts/containers. No image is pulled: the base images are stand-ins built from Debian packages.
+# The engine runs as root, as Docker's does. The service runs as the image's user.
 engine=$REPOSITORY/artifacts/containers
 mkdir -p "$engine"
 export CONTAINERS_CONF=$engine/containers.conf CONTAINERS_STORAGE_CONF=$engine/storage.conf
 # Podman schedules health checks with systemd, which may not be running here. The tests run the checks explicitly.
 export DISABLE_HC_SYSTEMD=true
 
-# crun does not support hybrid cgroups v1 and v2. Podman's default ulimits are higher than a restricted root user may set.
+# crun does not support hybrid cgroups v1 and v2. The soft limit on open files is Docker's since version 29. The other two limits replace
+# Podman's defaults, which are higher than a restricted root user may set.
 cat > "$CONTAINERS_CONF" << END
 [containers]
-default_ulimits = ["nofile=$(ulimit -Hn):$(ulimit -Hn)", "nproc=16384:16384"]
+default_ulimits = ["nofile=1024:$(ulimit -Hn)", "nproc=16384:16384"]
 [engine]
 runtime = "runc"
 cgroup_manager = "cgroupfs"

@@ -22,6 +22,13 @@ podman run -d --name cut-off -p "127.0.0.1:$PORT:8080" -e LockService__ZooKeeper
 eventually curl -fsS "http://127.0.0.1:$PORT/livez"
 fails_with unhealthy podman healthcheck run cut-off
 
+# The service is not root, has raised its soft limit on open files to the hard limit, listens on IPv6 too, and comes with its licenses.
+pid=$(podman inspect --format '{{.State.Pid}}' cut-off)
+grep -E '^Uid:\s+1654\s' "/proc/$pid/status"
+grep -E "^Max open files +$(ulimit -Hn) " "/proc/$pid/limits"
+nsenter --target "$pid" --net curl -fsS --noproxy '*' 'http://[::1]:8080/livez'
+ls "/proc/$pid/root/app/licenses/"{LICENSE,THIRD-PARTY-NOTICES{,.Microsoft.{NETCore,AspNetCore}.App}.txt}
+
 embedded=(-e LockService__Store=embedded -e LockService__Anonymous=true lockservice)
 fails_with LockService__ZooKeeper podman run --rm lockservice
 mkdir of-root

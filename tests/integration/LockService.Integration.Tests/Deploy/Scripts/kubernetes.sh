@@ -30,7 +30,7 @@ END
   eventually kubectl get "${kind,,}s"
 done
 
-"$SERVICE" new-key admin > key
+$AS_USER "$SERVICE" new-key admin > key
 sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
 ln -s "$REPOSITORY/deploy" deploy
 eval "$(example operations/deployment.md Kubernetes)"
@@ -57,6 +57,7 @@ for pod in lockservice-zookeeper-{0,1,2}; do
   eventually podman exec "$pod" bash -c "$(of $servers '{{index .readinessProbe.exec.command 2}}')"
 done
 
+# Kubernetes mounts Secrets with the same mode.
 install -D -m 644 -t secrets/principals principals.json
 install -D -m 644 -t secrets/tls tls.crt tls.key
 podman run -d --name service --network pods -p 127.0.0.1::8080 --read-only --cap-drop all --env-file service.env -v "$PWD/secrets:/secrets:ro" lockservice

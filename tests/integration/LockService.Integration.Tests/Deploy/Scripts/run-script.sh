@@ -15,13 +15,14 @@ END
   chmod +x bin/dotnet
   PATH=$PWD/bin:$PATH
 fi
+# The JVM option only makes ZooKeeper start faster.
 export ZOOKEEPER_PORT=$OTHER_PORT JVMFLAGS=-XX:TieredStopAtLevel=1
 is_closed() { ! (: < "/dev/tcp/127.0.0.1/$1") 2> /dev/null; }
 
 ZOOKEEPER_HOME=/nowhere fails_with 'ZooKeeper was not found at /nowhere/bin/zkServer.sh' dash deploy/run.sh
 
 # A background process ignores SIGINT by default. env restores it, as for a script that is started from a terminal.
-env --default-signal=INT dash deploy/run.sh --urls "http://127.0.0.1:$PORT" > log 2>&1 &
+$AS_USER env --default-signal=INT dash deploy/run.sh --urls "http://127.0.0.1:$PORT" > log 2>&1 &
 script=$!
 trap 'cat log' EXIT
 until curl -fs "http://127.0.0.1:$PORT/readyz"; do
