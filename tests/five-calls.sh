@@ -3,9 +3,10 @@
 set -eu
 
 api=${1:?Usage: tests/five-calls.sh URL}/v1
-post() { curl --fail --silent --show-error --max-time 60 --write-out '\n' "$api/$1" --json "$2"; }
+post() { curl --fail-with-body --silent --show-error --max-time 60 --write-out '\n' "$api/$1" --json "$2"; }
 
-lease=$(post locks/report/acquire '{"ttlMs":600000}' | grep -o '"leaseId":"[^"]*"')
+grant=$(post locks/report/acquire '{"ttlMs":600000}') || echo "$grant"
+lease=$(echo "$grant" | grep -o '"leaseId":"[^"]*"')
 post locks/report/renew "{$lease}"
 post locks/report/release "{$lease}"
 post counters/orders/increment '{}' | grep '"value":1,'
