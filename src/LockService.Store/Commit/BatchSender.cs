@@ -142,10 +142,10 @@ internal sealed partial class BatchSender(
         TransactionResult result = await commit;
         if (result.Committed)
         {
-            pipeline.Sequence.Advance();
             Stat sequence = result.Parts[0].Stat!.Value;
             Invariant.Check(sequence.Version == expectedVersion + 1, "Each committed batch advances the sequence znode by exactly one.");
-            pipeline.Recent.Committed(sequence.ModifiedZxid);
+            pipeline.Recent.Committed(pipeline.Sequence.Path, sequence.ModifiedZxid);
+            pipeline.Sequence.Advance();
             SendTimes.Record(sequence.ModifiedZxid, batch.FirstSentAt.Value);
             batch.Applied(attempt, sequence);
             return true;

@@ -58,9 +58,7 @@ internal sealed class CommitMetrics : IDisposable
 
     public void Dispose() => Meter.Dispose();
 
-    /// <summary>
-    /// Adds up the pipelines that share a name, so that all extra pipelines for contended resources are reported as one series.
-    /// </summary>
+    /// <summary>Adds up the pipelines that share a name, so that they are reported as one series.</summary>
     private IEnumerable<Measurement<long>> Sum(Func<PipelineMetrics, long> count, params KeyValuePair<string, object?>[] tags) =>
         _pipelines
             .GroupBy(pipeline => pipeline.Name)

@@ -1,3 +1,4 @@
+using LockService.Store.Batching;
 using LockService.Store.Instances;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
@@ -6,9 +7,10 @@ namespace LockService.Store.Commit;
 
 /// <summary>Routes an instance's writes to its commit pipelines, after checking the quotas. Thread-safe.</summary>
 /// <remarks>
-/// Most writes use the common pipeline. But one conflict fails a whole batch, so the writes of a resource that keeps conflicting
-/// (<see cref="ContendedResources"/>) go to the least loaded of several extra pipelines, where they usually get a batch of their own. A
-/// resource can switch pipelines at any time, because each pipeline determines the outcome of its own writes independently of the others.
+/// Most writes use the common pipelines, among which a <see cref="BatchRouter"/> chooses. But one conflict fails a whole batch, so the
+/// writes of a resource that keeps conflicting (<see cref="ContendedResources"/>) go to the least loaded of several extra pipelines, where
+/// they usually get a batch of their own. A resource can switch pipelines at any time, because each pipeline determines the outcome of its
+/// own writes independently of the others. Concurrent writes therefore commit in any order.
 /// </remarks>
 internal sealed class CommitPipelines : IAsyncDisposable
 {
@@ -24,7 +26,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
     private readonly CommitMetrics _metrics = new();
     private readonly SessionManager _sessions;
     private readonly RequestLimit _limit;
-    private readonly CommitPipeline _common;
+    private readonly CommitPipeline[] _common;
     private readonly CommitPipeline[] _contended;
     private readonly ContendedResources _collisions;
     private readonly WriteAdmission _admission;
@@ -50,12 +52,13 @@ internal sealed class CommitPipelines : IAsyncDisposable
         _clock = clock;
         _admission = admission;
         _collisions = new ContendedResources(clock);
-        _common = NewPipelines("common", first: 0, count: 1)[0];
-        _contended = NewPipelines("contended", first: 1, ContendedPipelines);
+        // A backlog forms at only one of the common pipelines, whereas it is spread over all pipelines for contended resources.
+        _common = NewPipelines("common", first: 0, BatchRouter.Batchers, backlogs: 1);
+        _contended = NewPipelines("contended", first: _common.Length, ContendedPipelines, backlogs: ContendedPipelines);
 
-        // Pipelines with the same name divide the limits on waiting writes equally among them. The name of a sequence znode contains the
-        // instance id and the pipeline's number, so no two pipelines share a sequence znode.
-        CommitPipeline[] NewPipelines(string name, int first, int count)
+        // The limits on waiting writes are divided equally among the backlogs. The name of a sequence znode contains the instance id and
+        // the pipeline's number, so no two pipelines share a sequence znode.
+        CommitPipeline[] NewPipelines(string name, int first, int count, int backlogs)
         {
             var recent = new RecentTransactions(() =>
                 instances.IsKnown ? admission.RecentTransactionBytes(instances.Total) : long.MaxValue
@@ -64,7 +67,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
             for (int i = 0; i < count; i++)
             {
                 var sequence = new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{first + i}", options.SequenceZnodeVersions);
-                var waiting = new WriteQueue(MaxWaitingWrites / count, MaxWaitingBytes / count);
+                var waiting = new WriteQueue(MaxWaitingWrites / backlogs, MaxWaitingBytes / backlogs);
                 var state = new PipelineState(sequence, recent, _metrics.For(name, waiting));
                 pipelines[i] = new CommitPipeline(sender, state, waiting, limit, clock);
             }
@@ -81,6 +84,9 @@ internal sealed class CommitPipelines : IAsyncDisposable
 
     /// <summary>How long the latest write took, including its wait for a batch; zero before the first write.</summary>
     internal TimeSpan RoundTrip => TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks));
+
+    /// <summary>Chooses among the common pipelines.</summary>
+    internal BatchRouter Router { get; } = new();
 
     internal CommitMetrics Metrics => _metrics;
 
@@ -115,14 +121,8 @@ internal sealed class CommitPipelines : IAsyncDisposable
         }
 
         using IReservation? reservation = await _admission.AdmitAsync(write, cancellationToken);
-        CommitPipeline pipeline = _collisions.Contains(write.Resource) ? _contended.MinBy(static candidate => candidate.Load)! : _common;
         long submittedAt = _clock.GetTimestamp();
-        CommitResult result;
-        do
-        {
-            result = await pipeline.CommitAsync(write, _admission, _collisions.HadConflict(write.Resource), deadline, cancellationToken);
-        } while (result == CommitResult.Inconclusive);
-
+        CommitResult result = await SubmitAsync(write, deadline, cancellationToken);
         Volatile.Write(ref _roundTripTicks, _clock.GetElapsedTime(submittedAt).Ticks);
         _sessions.ReportRejection(result.Error);
         if (result.Error == ErrorCode.QuotaExceeded)
@@ -146,6 +146,20 @@ internal sealed class CommitPipelines : IAsyncDisposable
         return result is { Error: ErrorCode.NodeExists, Part: not null }
             ? await WithOtherFailedPartsAsync(result, write, deadline)
             : result;
+    }
+
+    /// <summary>Chooses a pipeline, and submits the write to it until the result is conclusive.</summary>
+    private async Task<CommitResult> SubmitAsync(AtomicWrite write, Deadline deadline, CancellationToken cancellationToken)
+    {
+        using BatchRouter.Route? route = _collisions.Contains(write.Resource) ? null : Router.Choose();
+        CommitPipeline pipeline = route is null ? _contended.MinBy(static candidate => candidate.Load)! : _common[route.Value.Index];
+        CommitResult result;
+        do
+        {
+            result = await pipeline.CommitAsync(write, _admission, _collisions.HadConflict(write.Resource), deadline, cancellationToken);
+        } while (result == CommitResult.Inconclusive);
+
+        return result;
     }
 
     /// <summary>
@@ -178,7 +192,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
 
     internal void Start()
     {
-        foreach (CommitPipeline pipeline in _contended.Prepend(_common))
+        foreach (CommitPipeline pipeline in _common.Concat(_contended))
         {
             pipeline.Start();
         }
@@ -187,7 +201,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Dispose concurrently, because each pipeline waits for a timeout if ZooKeeper is unavailable.
-        await Task.WhenAll(_contended.Append(_common).Select(pipeline => pipeline.DisposeAsync().AsTask()));
+        await Task.WhenAll(_common.Concat(_contended).Select(pipeline => pipeline.DisposeAsync().AsTask()));
         _metrics.Dispose();
     }
 }

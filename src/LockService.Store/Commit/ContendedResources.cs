@@ -13,7 +13,7 @@ internal sealed class ContendedResources(TimeProvider clock)
     /// </summary>
     private const int Threshold = 3;
 
-    /// <summary>The maximum number of tracked resources. Further ones stay in the common pipeline.</summary>
+    /// <summary>The maximum number of tracked resources. Further ones stay in the common pipelines.</summary>
     private const int MaxResources = 1_000;
 
     /// <summary>A resource's count is forgotten after this time without a conflict.</summary>

@@ -18,10 +18,11 @@ internal sealed class RecentTransactions(Func<long> allowance)
     private readonly Queue<(long Zxid, long Bytes)> _committed = new();
 
     /// <summary>
-    /// The bytes sent since the last known commit. ZooKeeper caches failed transactions too, but we do not learn their zxids. So
-    /// <see cref="Committed"/> records all these bytes under the zxid of the next commit.
+    /// The bytes that each pipeline has sent since its last known commit, by sequence znode. ZooKeeper caches failed transactions too, but
+    /// we do not learn their zxids. So <see cref="Committed"/> records all these bytes under the zxid of that pipeline's next commit.
+    /// Another pipeline's commit would not do, because it may precede them.
     /// </summary>
-    private long _bytesSinceCommit;
+    private readonly Dictionary<string, long> _bytesSinceCommit = [];
     private long _bytes;
     private Task _eviction = Task.CompletedTask;
 
@@ -30,7 +31,7 @@ internal sealed class RecentTransactions(Func<long> allowance)
     /// the servers' caches by sending 500 tiny ones.
     /// </summary>
     /// <param name="client">The session.</param>
-    /// <param name="path">Any znode path, for the evicting transactions to check.</param>
+    /// <param name="path">The pipeline's sequence znode, which the evicting transactions check.</param>
     /// <param name="bytes">The size of the transaction.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="ZooKeeperException">ZooKeeper did not respond.</exception>
@@ -44,7 +45,7 @@ internal sealed class RecentTransactions(Func<long> allowance)
             {
                 if (_eviction.IsCompleted && (_bytes + bytes <= limit || _bytes <= limit / 4))
                 {
-                    _bytesSinceCommit += bytes;
+                    _bytesSinceCommit[path] = _bytesSinceCommit.GetValueOrDefault(path) + bytes;
                     _bytes += bytes;
                     return;
                 }
@@ -56,13 +57,13 @@ internal sealed class RecentTransactions(Func<long> allowance)
         }
     }
 
-    /// <summary>Records a commit, and stops counting the transactions that have left the cache.</summary>
-    internal void Committed(long zxid)
+    /// <summary>Records a pipeline's commit, and stops counting the transactions that have left the cache.</summary>
+    internal void Committed(string path, long zxid)
     {
         lock (_gate)
         {
-            _committed.Enqueue((zxid, _bytesSinceCommit));
-            _bytesSinceCommit = 0;
+            _bytesSinceCommit.Remove(path, out long bytes);
+            _committed.Enqueue((zxid, bytes));
             while (IsEvicted(_committed.Peek().Zxid, zxid))
             {
                 _bytes -= _committed.Dequeue().Bytes;
@@ -77,15 +78,16 @@ internal sealed class RecentTransactions(Func<long> allowance)
         lock (_gate)
         {
             _committed.Clear();
-            _bytesSinceCommit = _bytes = 0;
+            _bytesSinceCommit.Clear();
+            _bytes = 0;
         }
     }
 
     /// <summary>
     /// Whether at least 500 transactions have followed <paramref name="zxid"/>, so that it has left the cache. A zxid's high 32 bits are
     /// the leader's epoch, and its low 32 bits count the transactions in that epoch. If the epoch has changed, only the transactions of the
-    /// new epoch can be counted.
+    /// new epoch can be counted. Pipelines report their commits in any order, so <paramref name="last"/> can be the older one.
     /// </summary>
     private static bool IsEvicted(long zxid, long last) =>
-        (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= CommitLogCount;
+        last > zxid && (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= CommitLogCount;
 }

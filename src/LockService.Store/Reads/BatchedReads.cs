@@ -5,8 +5,9 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Reads;
 
 /// <summary>
-/// Batches concurrent reads. While one read request is in flight on a session, further reads accumulate, and the next request takes them
-/// all. If any of its reads must be linearizable, they share one quorum operation that precedes the request (<see cref="ReadBarrier"/>).
+/// Batches concurrent reads. While a session's read requests are in flight (<see cref="BatchRouter"/> allows a few), further reads
+/// accumulate, and the next request takes them all. If any of its reads must be linearizable, they share one quorum operation that precedes
+/// the request (<see cref="ReadBarrier"/>).
 /// </summary>
 /// <remarks>
 /// Thread-safe. An idle session sends a read at once. A connection loss fails all reads of the batch; retrying is up to the callers.
@@ -25,8 +26,8 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     private static readonly Action<ReadBatch, string> s_addChildren = static (batch, path) => batch.GetChildren(path);
     private static readonly Action<ReadBatch, string> s_addData = static (batch, path) => batch.GetData(path);
 
-    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueue> _queues = [];
-    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueue> _bodyQueues = [];
+    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueues> _queues = [];
+    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueues> _bodyQueues = [];
 
     /// <summary>Lists a directory; null if it does not exist. With <c>latest</c>, the read is linearizable.</summary>
     /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
@@ -45,7 +46,7 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
         CancellationToken cancellationToken
     ) =>
         ReadAsync(
-            QueueOf(client),
+            QueuesOf(client),
             paths,
             FreshnessOf(latest),
             DirectoryListing.Parts,
@@ -59,7 +60,7 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     internal async Task<IReadOnlyList<string>> GetNamesAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
         (
             await ReadAsync(
-                QueueOf(client),
+                QueuesOf(client),
                 [path],
                 ReadBarrier.Latest,
                 1,
@@ -88,18 +89,18 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
         IReadOnlyList<string> paths,
         Freshness freshness,
         CancellationToken cancellationToken
-    ) => ReadAsync(QueueOf(client), paths, freshness, 1, s_addData, static (result, index) => result.Data(index), cancellationToken);
+    ) => ReadAsync(QueuesOf(client), paths, freshness, 1, s_addData, static (result, index) => result.Data(index), cancellationToken);
 
     /// <summary>Reads znodes whose data may be large, a few per request. The read may be stale.</summary>
     /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
     internal async Task<NodeData?[]> GetBodiesAsync(ZooKeeperClient client, IEnumerable<string> paths, CancellationToken cancellationToken)
     {
-        SessionQueue line = _bodyQueues.GetValue(client, of => new SessionQueue(of, bodiesAtOnce));
+        SessionQueues queues = _bodyQueues.GetValue(client, of => new SessionQueues(of, bodiesAtOnce));
         NodeData?[][] read = await Task.WhenAll(
             paths
                 .Chunk(bodiesAtOnce)
                 .Select(chunk =>
-                    ReadAsync(line, chunk, Freshness.Session, 1, s_addData, static (result, index) => result.Data(index), cancellationToken)
+                    ReadAsync(queues, chunk, Freshness.Session, 1, s_addData, static (result, index) => result.Data(index), cancellationToken)
                 )
         );
         return [.. read.SelectMany(chunk => chunk)];
@@ -107,10 +108,10 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
 
     private static Freshness FreshnessOf(bool latest) => latest ? ReadBarrier.Latest : Freshness.Session;
 
-    private SessionQueue QueueOf(ZooKeeperClient client) => _queues.GetValue(client, static of => new SessionQueue(of, MaxParts));
+    private SessionQueues QueuesOf(ZooKeeperClient client) => _queues.GetValue(client, static of => new SessionQueues(of, MaxParts));
 
     private static async Task<T[]> ReadAsync<T>(
-        SessionQueue line,
+        SessionQueues queues,
         IReadOnlyList<string> paths,
         Freshness freshness,
         int partsEach,
@@ -126,12 +127,26 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
 
         cancellationToken.ThrowIfCancellationRequested();
         var request = new Request(paths, partsEach, freshness, addTo);
-        line.Add(request);
-        ReadBatchResult result = await request.WaitAsync(cancellationToken);
+        ReadBatchResult result = await queues.ReadAsync(request, cancellationToken);
         return [.. paths.Select((_, i) => takeFrom(result, request.Index + (partsEach * i)))];
     }
 
     /// <summary>The reads of one session.</summary>
+    private sealed class SessionQueues(ZooKeeperClient client, int maxParts)
+    {
+        private readonly BatchRouter _router = new();
+        private readonly SessionQueue[] _queues = [.. Enumerable.Range(0, BatchRouter.Batchers).Select(_ => new SessionQueue(client, maxParts))];
+
+        internal async Task<ReadBatchResult> ReadAsync(Request request, CancellationToken cancellationToken)
+        {
+            // A large read always uses the first queue, so that the other queues together have less than one full batch in flight.
+            using BatchRouter.Route? route = request.Parts * BatchRouter.Batchers <= maxParts ? _router.Choose() : null;
+            _queues[route?.Index ?? 0].Add(request);
+            return await request.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Sends reads in batches, one batch at a time.</summary>
     private sealed class SessionQueue(ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(capacity: long.MaxValue)
     {
         protected override int CountFitting(IEnumerable<Request> waiting)

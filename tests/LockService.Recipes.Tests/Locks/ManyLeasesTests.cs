@@ -99,9 +99,10 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             Assert.Equal((1_000, 1_000, 1_000), (renewed.Renewed.Count, again.Renewed.Count, released.Released));
             Assert.Equal(1_000, repeated.Lost.Count);
             // Each call needs at least five full transactions for its 1,000 leases. The bounds are higher because a batch may be sent before it
-            // is full, and because the znodes of released locks are deleted too.
+            // is full, and because the znodes of released locks are deleted too. A burst also begins with three reads and three writes
+            // that are sent alone (BatchRouter).
             Assert.True(
-                forRenewal <= 20 && forStaleCache <= 20 && forRelease <= 20 && forNothing <= 12,
+                forRenewal <= 20 && forStaleCache <= 20 && forRelease <= 23 && forNothing <= 12,
                 $"{forRenewal} to renew, {forStaleCache} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing"
             );
 

@@ -87,6 +87,7 @@ public sealed class AbortedBatchTests
         Func<Task<T>> second
     )
     {
+        instance.Get<CommitPipelines>().SimulateHeavyLoad();
         network.Stall(TimeSpan.FromSeconds(1.5), ProxyDirections.ToClient);
         Task ahead = instance.Get<CommitPipelines>().CommitAsync(new AtomicWrite("ahead").Check("/lockservice", -1), default);
         await cluster.PassAsync(TimeSpan.FromSeconds(0.1));

@@ -27,6 +27,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     public async Task Lost_batch_is_applied_once_and_its_result_is_recovered(Loss loss)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", "0"u8.ToArray(), CreateMode.Persistent));
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
 
@@ -52,6 +53,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     public async Task Lost_batch_with_one_conflicting_write_gives_each_write_its_own_result(Loss loss)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
 

@@ -34,10 +34,7 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await CloseAsync(instance, "/closed");
-        await instance.CommitAsync(Creation("/warm"));
-        instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> first = instance.CommitAsync(Creation("/first"));
-        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        Task<CommitResult> first = await StallAsync(instance);
 
         Task<CommitResult>[] units = [.. ((string[])["/a", "/closed/n", "/b"]).Select(path => instance.CommitAsync(Creation(path)))];
         instance.Proxy.Resume();
@@ -56,11 +53,8 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
         }
 
         await instance.Direct.SetDataAsync("/changed", default, 0);
-        await instance.CommitAsync(Creation("/warm"));
+        Task<CommitResult> first = await StallAsync(instance);
         int before = Multis(instance);
-        instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> first = instance.CommitAsync(Creation("/first"));
-        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
 
         (AtomicWrite Unit, ErrorCode Error, int FailedIndex)[] units =
         [
@@ -88,10 +82,10 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
         await first;
 
         Assert.Equal(units.Select(write => (write.Error, write.FailedIndex)), results.Select(result => (result.Error, result.FailedIndex)));
-        // The expected transactions are: (1) the write of /first; (2) the batch, which fails on its first conflict; (3) the rest of the
-        // batch, which fails too, but this time the pipeline also reads the znodes and removes all writes that would conflict; (4) possibly
-        // one more failure that those reads could not predict; (5) the batch that commits.
-        Assert.InRange(Multis(instance) - before, 4, 5);
+        // The expected transactions are: (1) the batch, which fails on its first conflict; (2) the rest of the batch, which fails too, but
+        // this time the pipeline also reads the znodes and removes all writes that would conflict; (3) possibly one more failure that those
+        // reads could not predict; (4) the batch that commits.
+        Assert.InRange(Multis(instance) - before, 3, 4);
 
         static AtomicWrite New() => new("/r");
     }

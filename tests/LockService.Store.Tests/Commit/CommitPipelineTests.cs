@@ -26,10 +26,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Writes_that_arrive_during_a_batch_share_the_next_transaction()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
-        instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
-        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        Task<CommitResult> first = await TestWrites.StallAsync(instance);
 
         Task<CommitResult>[] others =
         [
@@ -48,6 +45,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Rejected_write_gets_its_error_and_the_others_are_committed()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.Direct.CreateAsync("/taken");
 
         Task<CommitResult>[] writes =
@@ -101,6 +99,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Oversized_write_fails_without_affecting_other_writes()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
 
         Task<CommitResult> large = instance.CommitAsync(
             new AtomicWrite("large").Create("/large", new byte[2_000_000], CreateMode.Persistent)
@@ -115,10 +114,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     public async Task Write_cancelled_before_it_was_sent_is_never_applied()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
-        instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
-        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        Task<CommitResult> first = await TestWrites.StallAsync(instance);
         using var leaving = new CancellationTokenSource();
         Task<CommitResult> second = instance.CommitAsync(
             new AtomicWrite("second").Create("/second", default, CreateMode.Persistent),

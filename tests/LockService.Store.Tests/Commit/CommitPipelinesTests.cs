@@ -17,6 +17,7 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
     public async Task Conflicting_writes_get_their_own_pipelines_so_that_other_writes_are_not_resent()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.CommitAsync(Creation("/hot"));
         for (int i = 0; i < 3; i++)
         {

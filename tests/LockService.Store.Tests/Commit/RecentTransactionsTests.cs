@@ -31,4 +31,23 @@ public sealed class RecentTransactionsTests(ZooKeeperFixture zookeeper) : IClass
         // The proxy counts a transaction that only checks a znode as a sync.
         Assert.Equal(2 * 500, instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync) - before);
     }
+
+    [Theory]
+    [InlineData(1, 400, 600)]
+    [InlineData(1, (1L << 32) + 1, 601)]
+    public async Task Commits_of_another_pipeline_do_not_discount_a_cached_transaction(long otherZxid, long ownZxid, long otherNextZxid)
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/own"));
+        var recent = new RecentTransactions(() => 1_000);
+        await recent.ReserveAsync(instance.Sessions.Current, "/own", 900, default);
+        recent.Committed("/other", otherZxid);
+        recent.Committed("/own", ownZxid);
+        recent.Committed("/other", otherNextZxid);
+        int before = instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync);
+
+        await recent.ReserveAsync(instance.Sessions.Current, "/own", 500, default);
+
+        Assert.Equal(500, instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync) - before);
+    }
 }

@@ -80,6 +80,7 @@ public sealed class SequenceZnodeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public async Task Deleted_sequence_znode_is_replaced_without_failing_any_write()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.CommitAsync(Creation("/p"));
         string marker = Assert.Single((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names);
         await instance.Direct.DeleteAsync($"/lockservice/commit/{marker}");
@@ -100,9 +101,7 @@ public sealed class SequenceZnodeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.CommitAsync(Creation("/p"));
-        instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> first = instance.CommitAsync(Creation("/first"));
-        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        Task<CommitResult> first = await TestWrites.StallAsync(instance);
         using var leaving = new CancellationTokenSource();
         Task<CommitResult> leaver = instance.CommitAsync(Creation("/p/leaver"), leaving.Token);
         Task<CommitResult> stayer = instance.CommitAsync(Creation("/p/stayer"));

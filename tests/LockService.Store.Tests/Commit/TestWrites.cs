@@ -1,4 +1,5 @@
 using LockService.Recipes.Testing;
+using LockService.Store.Batching;
 using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -10,8 +11,19 @@ internal static class TestWrites
 {
     internal static readonly Deadline s_unlimited = new(long.MaxValue);
 
+    /// <summary>Makes all further writes share one pipeline, as they do under heavy load.</summary>
+    internal static void SimulateHeavyLoad(this CommitPipelines pipelines)
+    {
+        for (int i = 0; i < BatchRouter.HeavyLoad; i++)
+        {
+            _ = pipelines.Router.Choose();
+        }
+    }
+
+    /// <summary>Returns a write whose reply is held back until the proxy resumes. Further writes wait behind it.</summary>
     internal static async Task<Task<CommitResult>> StallAsync(TestInstance instance)
     {
+        instance.Pipelines.SimulateHeavyLoad();
         await instance.CommitAsync(Creation("/warm"));
         instance.Proxy.Stall(ProxyDirections.ToClient);
         Task<CommitResult> first = CommitAsync(instance, Creation("/first"));

@@ -1,3 +1,4 @@
+using LockService.Store.Batching;
 using LockService.Store.Reads;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -29,10 +30,10 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Reads_that_arrive_during_a_request_share_the_next_request_and_its_sync()
+    public async Task Reads_that_find_no_idle_queue_share_the_next_request_and_its_sync()
     {
         _proxy.Stall(ProxyDirections.ToClient);
-        Task<DirectoryListing?> first = _reads.ListAsync(_client, "/a", latest: false, default);
+        Task<DirectoryListing?[]> first = OccupyQueuesAsync();
         Task<DirectoryListing?>[] others =
         [
             .. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", latest: true, default)),
@@ -40,12 +41,12 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Task<NodeData?[]> data = _reads.GetDataAsync(_client, ["/a/one", "/a/none"], latest: false, default);
         _proxy.Resume();
 
-        Assert.Equal(["one"], (await first)!.Names);
+        Assert.All(await first, listing => Assert.Equal(["one"], listing!.Names));
         DirectoryListing?[] listed = await Task.WhenAll(others);
         Assert.All(listed.Where((_, i) => i % 2 == 0), listing => Assert.Equal(["one"], listing!.Names));
         Assert.All(listed.Where((_, i) => i % 2 == 1), Assert.Null);
         Assert.Equal(["1"u8.ToArray(), null], (await data).Select(node => node?.Data.ToArray()));
-        Assert.Equal(2, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+        Assert.Equal(BatchRouter.Batchers + 1, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
         Assert.Equal(1, _proxy.Requests.Count(request => request.Kind == RequestKind.Sync));
     }
 
@@ -57,7 +58,7 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         _proxy.Resume();
 
         Assert.All(await Task.WhenAll(all), listing => Assert.Single(listing!.Names));
-        Assert.Equal(1 + 3, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+        Assert.Equal(BatchRouter.Batchers + 3, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
     }
 
     [Fact]
@@ -73,6 +74,7 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         using var leave = new CancellationTokenSource();
         _proxy.Stall(ProxyDirections.ToClient);
+        Task ahead = OccupyQueuesAsync();
         Task<DirectoryListing?> leaving = _reads.ListAsync(_client, "/a", latest: false, leave.Token);
         Task<DirectoryListing?> staying = _reads.ListAsync(_client, "/a", latest: false, default);
         await leave.CancelAsync();
@@ -80,6 +82,7 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
         _proxy.Resume();
 
+        await ahead;
         Assert.Single((await Eventually.CompletesAsync("the other call completes", staying))!.Names);
     }
 
@@ -103,6 +106,9 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         await Assert.ThrowsAsync<SessionEndedException>(() => ListAgainAsync(latest: false));
     }
+
+    private Task<DirectoryListing?[]> OccupyQueuesAsync() =>
+        Task.WhenAll(Enumerable.Range(0, BatchRouter.Batchers).Select(_ => _reads.ListAsync(_client, "/a", latest: false, default)));
 
     /// <summary>Retries a read across reconnects until it succeeds.</summary>
     private async Task<DirectoryListing?> ListAgainAsync(bool latest)

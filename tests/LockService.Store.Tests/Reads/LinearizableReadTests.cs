@@ -5,6 +5,7 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Batching;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
@@ -41,8 +42,9 @@ public sealed class LinearizableReadTests
                     _ => instance.Queues.GetAsync("q", default),
                 };
 
-            Assert.InRange(await TransactionsOfAsync(cluster, ReadAsync), 1, 2);
-            Assert.InRange(await TransactionsOfAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))), 1, 4);
+            long alone = await TransactionsOfAsync(cluster, ReadAsync);
+            Assert.InRange(alone, 1, 2);
+            Assert.InRange(await TransactionsOfAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))), 1, alone * (BatchRouter.Batchers + 1));
             ReadConsistency.AllowsStale = true;
             Assert.Equal(0, await TransactionsOfAsync(cluster, ReadAsync));
         });
