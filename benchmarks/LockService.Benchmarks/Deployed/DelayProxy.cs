@@ -1,16 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 
 namespace LockService.Benchmarks.Deployed;
 
 /// <summary>A TCP proxy that delays both directions equally, like the link between two zones.</summary>
-/// <remarks>
-/// .NET's timers can be several milliseconds late, which is more than the delay itself. So one thread delivers all data in order, and
-/// sleeps with <c>usleep</c>.
-/// </remarks>
-internal sealed partial class DelayProxy : IDisposable
+/// <remarks>One thread delivers all data in order.</remarks>
+internal sealed class DelayProxy : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly BlockingCollection<Packet> _inFlight = [];
@@ -29,9 +25,6 @@ internal sealed partial class DelayProxy : IDisposable
 
     /// <summary>Stops accepting connections. Existing connections last until one of their ends closes.</summary>
     public void Dispose() => _listener.Dispose();
-
-    [LibraryImport("libc", EntryPoint = "usleep")]
-    private static partial int SleepMicroseconds(uint microseconds);
 
     private async Task AcceptAsync(int targetPort)
     {
@@ -69,12 +62,7 @@ internal sealed partial class DelayProxy : IDisposable
     {
         foreach (Packet packet in _inFlight.GetConsumingEnumerable())
         {
-            double remainingMs = (RoundTripMs / 2) - TimeProvider.System.GetElapsedTime(packet.SentAt).TotalMilliseconds;
-            if (remainingMs > 0)
-            {
-                _ = SleepMicroseconds((uint)(remainingMs * 1_000));
-            }
-
+            PreciseSleep.Until(packet.SentAt, RoundTripMs / 2);
             try
             {
                 if (packet.Data.Length == 0)

@@ -34,26 +34,34 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             await WarmUpAsync(version, options.WarmUp / services.Count);
         }
 
-        Table throughput = await MeasureRowsAsync([.. services, etcd, etcdWithTtls, postgres]);
+        Deployment[] systems = [.. services, etcd, etcdWithTtls, postgres];
+        Table throughput = await MeasureRowsAsync("Per second", _rows.Where(row => row.Rate is null), systems);
+        // These come second, when the load generator's code for every system is warm.
+        Table latency = await MeasureRowsAsync("Median duration", _rows.Where(row => row.Rate is not null), systems);
         Table roundTrips = await CountRoundTripsAsync(services);
         if (await ensemble.LeaderAsync() != leader)
         {
             await Console.Error.WriteLineAsync("ZooKeeper changed its leader, so the links led to a follower. Run this section again.");
         }
 
-        Report.Write(options, "deployed", $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}", throughput, roundTrips);
+        Report.Write(options, "deployed", $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}", latency, throughput, roundTrips);
     }
 
     private static async Task<Table> CountRoundTripsAsync(List<ServiceDeployment> services)
     {
-        (int, bool, string)[] cases = [(1, false, "one instance, no keys"), (1, true, "one instance"), (2, true, "two instances by turns")];
+        (int, int, string)[] cases =
+        [
+            (1, 1, "one client"),
+            (1, 3, "three clients on different resources"),
+            (2, 1, "one client, two instances by turns"),
+        ];
         List<string[]> lines = [];
         foreach (ServiceDeployment service in services)
         {
-            foreach ((int instances, bool sendsKeys, string title) in cases)
+            foreach ((int instances, int clients, string title) in cases)
             {
-                service.SendsKeys = sendsKeys;
-                IEnumerable<double> counts = await RoundTripCounts.MeasureAsync(service, instances);
+                service.SendsKeys = true;
+                IEnumerable<double> counts = await RoundTripCounts.MeasureAsync(service, instances, clients);
                 lines.Add([$"{service.Name}, {title}", .. counts.Select(Table.Number)]);
             }
         }
@@ -61,44 +69,7 @@ internal sealed class DeployedSection(BenchmarkOptions options)
         return new Table(["Round trips to ZooKeeper", .. RoundTripCounts.Calls], lines);
     }
 
-    /// <summary>Runs the workload until the time is over, and waits for the operations in flight.</summary>
-    private static async Task<Round> RunRoundAsync(DeployedRow row, Deployment system, TimeSpan duration)
-    {
-        system.SetRoundTrips(row.RoundTripsMs);
-        if (system is ServiceDeployment service)
-        {
-            service.SendsKeys = row.SendsKeys;
-        }
-
-        long start = TimeProvider.System.GetTimestamp();
-        List<Operation>[] clients = await Task.WhenAll(Enumerable.Range(0, row.Clients).Select(RepeatAsync));
-        return new Round([.. clients.SelectMany(operations => operations)], TimeProvider.System.GetElapsedTime(start).TotalSeconds);
-
-        async Task<List<Operation>> RepeatAsync(int client)
-        {
-            List<Operation> operations = [];
-            while (TimeProvider.System.GetElapsedTime(start) < duration)
-            {
-                long began = TimeProvider.System.GetTimestamp();
-                bool hasFailed = false;
-                try
-                {
-                    await row.RunAsync(system, client);
-                }
-                catch (HttpRequestException e) when ((int?)e.StatusCode >= 500)
-                {
-                    hasFailed = true;
-                }
-
-                double ms = TimeProvider.System.GetElapsedTime(began).TotalMilliseconds;
-                operations.Add(new Operation(client % row.RoundTripsMs.Length, ms, hasFailed));
-            }
-
-            return operations;
-        }
-    }
-
-    /// <summary>Formats the median throughput of the rounds, and the 99th percentile and the failures of all rounds together.</summary>
+    /// <summary>Formats the median throughput of the rounds, and the durations and the failures of all rounds together.</summary>
     private static string Describe(DeployedRow row, List<Round> rounds)
     {
         if (rounds.Count == 0)
@@ -109,6 +80,14 @@ internal sealed class DeployedSection(BenchmarkOptions options)
         Operation[] all = [.. rounds.SelectMany(round => round.Operations)];
         int failures = all.Count(operation => operation.HasFailed);
         string errors = failures > 0 ? $"; {failures} failed" : "";
+        if (row.Rate is not null)
+        {
+            IEnumerable<string> medians = all.GroupBy(operation => operation.Zone)
+                .OrderBy(zone => zone.Key)
+                .Select(zone => Percentile(zone, 0.5));
+            return $"{Percentile(all, 0.5)} ms ({string.Join(" / ", medians)}); p99 {P99(all)} ms{errors}";
+        }
+
         string total = PerSecond(_ => true);
         if (!row.IsPerZone || row.RoundTripsMs.Length == 1)
         {
@@ -128,10 +107,12 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             return Table.Number(perRound.Order().ElementAt(rounds.Count / 2));
         }
 
-        static string P99(IEnumerable<Operation> operations)
+        static string P99(IEnumerable<Operation> operations) => Percentile(operations, 0.99);
+
+        static string Percentile(IEnumerable<Operation> operations, double fraction)
         {
             double[] sorted = [.. operations.Select(operation => operation.Ms).Order()];
-            return Table.Number(sorted[(int)(sorted.Length * 0.99)]);
+            return Table.Number(sorted[(int)(sorted.Length * fraction)]);
         }
     }
 
@@ -140,27 +121,35 @@ internal sealed class DeployedSection(BenchmarkOptions options)
     {
         foreach (DeployedRow row in _rows)
         {
-            await RunRoundAsync(row with { RoundTripsMs = new double[row.RoundTripsMs.Length] }, service, duration / _rows.Count);
+            await Round.RunAsync(
+                row with
+                {
+                    RoundTripsMs = new double[row.RoundTripsMs.Length],
+                    Rate = null,
+                },
+                service,
+                duration / _rows.Count
+            );
         }
     }
 
-    private async Task<Table> MeasureRowsAsync(Deployment[] systems)
+    private async Task<Table> MeasureRowsAsync(string figure, IEnumerable<DeployedRow> rows, Deployment[] systems)
     {
         List<string[]> lines = [];
-        foreach (DeployedRow row in _rows)
+        foreach (DeployedRow row in rows)
         {
             Dictionary<Deployment, List<Round>> rounds = systems.ToDictionary(system => system, _ => new List<Round>());
-            Deployment[] contenders = Array.FindAll(systems, system => system is ServiceDeployment || !row.IsServiceOnly);
+            Deployment[] contenders = Array.FindAll(systems, row.Includes);
             foreach (Deployment system in contenders)
             {
-                await RunRoundAsync(row, system, options.Round / 2);
+                await Round.RunAsync(row, system, options.Round / 2);
             }
 
             for (int round = 0; round < options.Rounds; round++)
             {
                 foreach (Deployment system in contenders)
                 {
-                    rounds[system].Add(await RunRoundAsync(row, system, options.Round));
+                    rounds[system].Add(await Round.RunAsync(row, system, options.Round));
                 }
             }
 
@@ -168,10 +157,6 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             Console.Error.WriteLine(string.Join(" | ", lines[^1]));
         }
 
-        return new Table(["Per second", "Round trips of the zones (ms)", .. systems.Select(system => system.Name)], lines);
+        return new Table([figure, "Round trips of the zones (ms)", .. systems.Select(system => system.Name)], lines);
     }
-
-    private sealed record Round(Operation[] Operations, double Seconds);
-
-    private readonly record struct Operation(int Zone, double Ms, bool HasFailed);
 }

@@ -6,8 +6,12 @@ namespace LockService.Benchmarks.Deployed;
 internal abstract class Deployment(string name, int leaderPort) : IAsyncDisposable
 {
     internal const int MaxClients = 64;
+    internal const int MaxCounters = 100;
 
     internal string Name => name;
+
+    /// <summary>Whether this is a second way of taking locks in the same system, which takes part only in the rows for locks.</summary>
+    internal virtual bool IsLockVariant => false;
 
     /// <summary>The link of each zone.</summary>
     protected IReadOnlyList<DelayProxy> Links { get; } = [new(leaderPort), new(leaderPort), new(leaderPort)];
@@ -26,6 +30,12 @@ internal abstract class Deployment(string name, int leaderPort) : IAsyncDisposab
     /// <param name="resource">The lock's number.</param>
     /// <param name="zone">Returns the zone for each request.</param>
     internal abstract Task LockCycleAsync(int client, int resource, Func<int> zone);
+
+    /// <summary>Adds 1 to a counter, durably.</summary>
+    /// <param name="client">The client's number, below <see cref="MaxClients"/>.</param>
+    /// <param name="counter">The counter's number, below <see cref="MaxCounters"/>.</param>
+    /// <param name="zone">The client's zone.</param>
+    internal abstract Task IncrementAsync(int client, int counter, int zone);
 
     public virtual ValueTask DisposeAsync()
     {

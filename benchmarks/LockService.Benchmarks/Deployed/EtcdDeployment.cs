@@ -3,6 +3,7 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using LockService.Benchmarks.Servers;
+using Mvccpb;
 using V3Lockpb;
 using LeaseClient = Etcdserverpb.Lease.LeaseClient;
 using LockClient = V3Lockpb.Lock.LockClient;
@@ -22,6 +23,10 @@ internal sealed class EtcdDeployment : Deployment
     private readonly GrpcChannel[] _channels;
     private readonly LockClient[] _zones;
     private readonly LeaseClient[] _leaseZones;
+    private readonly KV.KVClient[] _keyZones;
+
+    /// <summary>The state of a counter as each client saw it last.</summary>
+    private readonly (long Value, long Revision)[] _known = new (long, long)[MaxClients];
 
     /// <summary>The lease of each client; null if each lock gets a new lease.</summary>
     private readonly long[]? _leases;
@@ -33,7 +38,10 @@ internal sealed class EtcdDeployment : Deployment
         _channels = [.. Links.Select(link => GrpcChannel.ForAddress($"http://127.0.0.1:{link.Port}"))];
         _zones = Array.ConvertAll(_channels, channel => new LockClient(channel));
         _leaseZones = Array.ConvertAll(_channels, channel => new LeaseClient(channel));
+        _keyZones = Array.ConvertAll(_channels, channel => new KV.KVClient(channel));
     }
+
+    internal override bool IsLockVariant => _leases is null;
 
     internal static async Task<EtcdDeployment> WithLeasePerLockAsync(EtcdCluster cluster) => new(await cluster.LeaderAsync(), leases: null);
 
@@ -57,6 +65,46 @@ internal sealed class EtcdDeployment : Deployment
 
         LockResponse grant = await _zones[zone()].LockAsync(new LockRequest { Name = name, Lease = _leases[client] });
         await _zones[zone()].UnlockAsync(new UnlockRequest { Key = grant.Key });
+    }
+
+    /// <summary>
+    /// Compares and swaps in one round trip for each attempt: the client starts from the state that it saw last, and a failed comparison
+    /// returns the current state.
+    /// </summary>
+    internal override async Task IncrementAsync(int client, int counter, int zone)
+    {
+        ByteString key = ByteString.CopyFromUtf8($"counter-{counter}");
+        while (true)
+        {
+            (long value, long revision) = _known[client];
+            var swap = new TxnRequest();
+            swap.Compare.Add(
+                new Compare
+                {
+                    Key = key,
+                    Target = Compare.Types.CompareTarget.Mod,
+                    ModRevision = revision,
+                }
+            );
+            swap.Success.Add(
+                new RequestOp
+                {
+                    RequestPut = new PutRequest { Key = key, Value = ByteString.CopyFromUtf8($"{value + 1}") },
+                }
+            );
+            swap.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = key } });
+            TxnResponse response = await _keyZones[zone].TxnAsync(swap);
+            if (response.Succeeded)
+            {
+                _known[client] = (value + 1, response.Header.Revision);
+                return;
+            }
+
+            KeyValue? current = response.Responses[0].ResponseRange.Kvs.SingleOrDefault();
+            _known[client] = current is null
+                ? default
+                : (long.Parse(current.Value.Span, CultureInfo.InvariantCulture), current.ModRevision);
+        }
     }
 
     public override ValueTask DisposeAsync()

@@ -5,7 +5,8 @@ namespace LockService.Benchmarks.Deployed;
 
 /// <summary>
 /// Session-level advisory locks on one PostgreSQL server (Debian package <c>postgresql</c>). These locks are neither written to disk nor
-/// replicated. A lock belongs to its connection, so both requests of a cycle go through the same zone.
+/// replicated. A lock belongs to its connection, so both requests of a cycle go through the same zone. Counters are rows of a table,
+/// and each update is synced to disk.
 /// </summary>
 internal sealed class PostgresDeployment : Deployment
 {
@@ -32,7 +33,15 @@ internal sealed class PostgresDeployment : Deployment
         int port = FreePort.Next();
         WatchedProcess server = await WatchedProcess.StartAsync("sh", "-c", Launcher, "-", $"{installation}/bin", $"{port}");
         await Eventually.TrueAsync("PostgreSQL accepts connections", () => AcceptsConnectionsAsync(port));
-        return new PostgresDeployment(server, Path.GetFileName(installation), port);
+        var deployment = new PostgresDeployment(server, Path.GetFileName(installation), port);
+        await using NpgsqlCommand setUp = deployment
+            ._zones[0]
+            .CreateCommand(
+                "CREATE TABLE counters (id int PRIMARY KEY, value bigint NOT NULL);"
+                    + $"INSERT INTO counters SELECT generate_series(0, {MaxCounters - 1}), 0"
+            );
+        await setUp.ExecuteNonQueryAsync();
+        return deployment;
     }
 
     internal override async Task LockCycleAsync(int client, int resource, Func<int> zone)
@@ -45,6 +54,14 @@ internal sealed class PostgresDeployment : Deployment
         }
     }
 
+    internal override async Task IncrementAsync(int client, int counter, int zone)
+    {
+        await using NpgsqlCommand command = _zones[zone]
+            .CreateCommand("UPDATE counters SET value = value + 1 WHERE id = $1 RETURNING value");
+        command.Parameters.Add(new NpgsqlParameter { Value = counter });
+        _ = await command.ExecuteScalarAsync() ?? throw new InvalidOperationException($"The counter {counter} has no row.");
+    }
+
     public override ValueTask DisposeAsync()
     {
         Array.ForEach(_zones, zone => zone.Dispose());
@@ -53,7 +70,7 @@ internal sealed class PostgresDeployment : Deployment
     }
 
     private static string ConnectionString(int port) =>
-        $"Host=127.0.0.1;Port={port};Username=postgres;GSS Encryption Mode=Disable;No Reset On Close=true;Max Auto Prepare=2";
+        $"Host=127.0.0.1;Port={port};Username=postgres;GSS Encryption Mode=Disable;No Reset On Close=true;Max Auto Prepare=3";
 
     private static async Task<bool> AcceptsConnectionsAsync(int port)
     {

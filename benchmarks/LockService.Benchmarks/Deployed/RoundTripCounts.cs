@@ -14,10 +14,20 @@ internal static class RoundTripCounts
 
     /// <param name="service">The service.</param>
     /// <param name="instances">The number of instances that take the calls for each resource by turns.</param>
+    /// <param name="clients">The number of concurrent clients, each with resources of its own.</param>
     /// <returns>The median for each of <see cref="Calls"/>.</returns>
-    internal static async Task<IEnumerable<double>> MeasureAsync(ServiceDeployment service, int instances)
+    internal static async Task<IEnumerable<double>> MeasureAsync(ServiceDeployment service, int instances, int clients)
     {
         service.SetRoundTrips([RoundTripMs, RoundTripMs]);
+        List<(string Call, double RoundTrips)>[] samples = await Task.WhenAll(
+            Enumerable.Range(0, clients).Select(client => RunClientAsync(service, instances, $"counted-{instances}-{client}"))
+        );
+        ILookup<string, double> byCall = samples.SelectMany(own => own).ToLookup(sample => sample.Call, sample => sample.RoundTrips);
+        return Calls.Select(call => byCall[call].Order().ElementAt(clients * Repetitions / 2));
+    }
+
+    private static async Task<List<(string Call, double RoundTrips)>> RunClientAsync(ServiceDeployment service, int instances, string name)
+    {
         var samples = new List<(string Call, double RoundTrips)>();
         var callsByKind = new Dictionary<string, int>();
         for (int i = 0; i < Repetitions; i++)
@@ -32,15 +42,14 @@ internal static class RoundTripCounts
             await CallAsync("queues", "ack", $$"""{"leaseIds":["{{dequeued!["messages"]![0]!["leaseId"]}}"]}""");
         }
 
-        ILookup<string, double> byCall = samples.ToLookup(sample => sample.Call, sample => sample.RoundTrips);
-        return Calls.Select(call => byCall[call].Order().ElementAt(Repetitions / 2));
+        return samples;
 
         async Task<JsonNode?> CallAsync(string kind, string call, string json)
         {
             int number = callsByKind.GetValueOrDefault(kind);
             callsByKind[kind] = number + 1;
             long start = TimeProvider.System.GetTimestamp();
-            JsonNode? response = await service.PostAsync(number % instances, $"{kind}/counted-{instances}/{call}", json);
+            JsonNode? response = await service.PostAsync(number % instances, $"{kind}/{name}/{call}", json);
             samples.Add((call, TimeProvider.System.GetElapsedTime(start).TotalMilliseconds / RoundTripMs));
             return response;
         }

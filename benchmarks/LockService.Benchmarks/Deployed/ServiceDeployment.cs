@@ -38,6 +38,8 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
         await PostAsync(zone(), $"locks/{resource}/release", $$"""{"leaseId":"{{grant!["leaseId"]}}"}""");
     }
 
+    internal override Task IncrementAsync(int client, int counter, int zone) => PostAsync(zone, $"counters/{counter}/increment", "{}");
+
     /// <returns>The response's body; null if it is empty.</returns>
     /// <exception cref="HttpRequestException">The status is not a success.</exception>
     internal async Task<JsonNode?> PostAsync(int zone, string path, string json)

@@ -100,7 +100,15 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
             paths
                 .Chunk(bodiesAtOnce)
                 .Select(chunk =>
-                    ReadAsync(queues, chunk, Freshness.Session, 1, s_addData, static (result, index) => result.Data(index), cancellationToken)
+                    ReadAsync(
+                        queues,
+                        chunk,
+                        Freshness.Session,
+                        1,
+                        s_addData,
+                        static (result, index) => result.Data(index),
+                        cancellationToken
+                    )
                 )
         );
         return [.. read.SelectMany(chunk => chunk)];
@@ -135,7 +143,10 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     private sealed class SessionQueues(ZooKeeperClient client, int maxParts)
     {
         private readonly BatchRouter _router = new();
-        private readonly SessionQueue[] _queues = [.. Enumerable.Range(0, BatchRouter.Batchers).Select(_ => new SessionQueue(client, maxParts))];
+        private readonly SessionQueue[] _queues =
+        [
+            .. Enumerable.Range(0, BatchRouter.Batchers).Select(_ => new SessionQueue(client, maxParts)),
+        ];
 
         internal async Task<ReadBatchResult> ReadAsync(Request request, CancellationToken cancellationToken)
         {

@@ -61,7 +61,9 @@ public sealed class CommitOrderTests
             network.Strike(fault, RequestKind.Multi);
 
             CommitResult[] results = await Task.WhenAll(
-                Enumerable.Range(0, 4).Select(i => pipelines.CommitAsync(new AtomicWrite("/0").SetData("/0", new[] { (byte)i }, 0), default))
+                Enumerable
+                    .Range(0, 4)
+                    .Select(i => pipelines.CommitAsync(new AtomicWrite("/0").SetData("/0", new[] { (byte)i }, 0), default))
             );
 
             Assert.False(network.IsFaultWaiting);

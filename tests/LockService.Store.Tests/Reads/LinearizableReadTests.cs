@@ -44,7 +44,11 @@ public sealed class LinearizableReadTests
 
             long alone = await TransactionsOfAsync(cluster, ReadAsync);
             Assert.InRange(alone, 1, 2);
-            Assert.InRange(await TransactionsOfAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))), 1, alone * (BatchRouter.Batchers + 1));
+            Assert.InRange(
+                await TransactionsOfAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAsync()))),
+                1,
+                alone * (BatchRouter.Batchers + 1)
+            );
             ReadConsistency.AllowsStale = true;
             Assert.Equal(0, await TransactionsOfAsync(cluster, ReadAsync));
         });
