@@ -33,6 +33,10 @@ type call struct {
 	isDuplicateHarmless bool
 	// endsLease is set if the call only ends leases. The service keeps no record of it, so the retry of an applied attempt gets a 410.
 	endsLease bool
+	// isForHolder is set if the call renews or may end a lease, so that it must not queue behind other calls.
+	isForHolder bool
+	// usedRetryTime is how much of the retry timeout has passed in the client's queue.
+	usedRetryTime time.Duration
 	// retryTooMany enables retries after status 429 for a call that has no wait.
 	retryTooMany bool
 	// onAbandoned is called if the caller cancels a call that may have been applied. The function replay resends it with the same
@@ -68,7 +72,12 @@ func leaseRequest(path string, body Object, wait time.Duration) call {
 
 // endLease returns a release, an ack or a nack.
 func endLease(path string, body Object) call {
-	return call{method: http.MethodPost, path: path, body: body, endsLease: true, retryTooMany: true}
+	return call{method: http.MethodPost, path: path, body: body, endsLease: true, isForHolder: true, retryTooMany: true}
+}
+
+// renewal returns a call that renews or extends leases.
+func renewal(path string, body Object) call {
+	return call{method: http.MethodPost, path: path, body: body, isForHolder: true}
 }
 
 // with returns a copy of the call with a header set, unless the value is empty.
@@ -124,9 +133,9 @@ func (c call) encode() (call, error) {
 	}
 	c.wait = longer(c.wait, 0)
 	if _, isBytes := c.body.([]byte); c.body != nil && !isBytes {
-		body, err := json.Marshal(c.body)
+		body, err := marshal(c.body)
 		if err != nil {
-			return c, fmt.Errorf("lockservice: %w", err)
+			return c, err
 		}
 		c.body = body
 		c = c.with("Content-Type", "application/json")
@@ -142,7 +151,9 @@ func (c call) bytes() []byte {
 
 // A response belongs to the last attempt of a call.
 type response struct {
-	// sentAt is when that attempt was sent. Leases are counted from this time.
+	// startedAt is when the call left the client's queue, before its first attempt.
+	startedAt time.Duration
+	// sentAt is when the last attempt was sent. Leases are counted from this time.
 	sentAt time.Duration
 	status int
 	header http.Header

@@ -28,7 +28,7 @@ type Logger interface {
 type Options struct {
 	// URLs are the base URLs of the service's instances, which may include a path. The client routes by resource, and fails over
 	// after an error.
-	// Default: LOCKSERVICE_URL, or else http://127.0.0.1:8080.
+	// Default: LOCKSERVICE_URL, or else http://127.0.0.1:8080. The variable, and each element, can be a comma-separated list.
 	URLs []string
 	// Key is an API key or bearer token, wrapped with [NewSecret]. The client uses the first of these that is set: Token, Key, KeyFile,
 	// LOCKSERVICE_KEY and LOCKSERVICE_KEY_FILE.
@@ -103,11 +103,15 @@ func New(options ...*Options) (*Client, error) {
 		logger:         o.Logger,
 		closed:         make(chan struct{}),
 	}
+	r.calls, r.waits = newLimiter(r.retryTimeout, r.closed), newLimiter(r.retryTimeout, r.closed)
+	r.holderCalls = newLimiter(r.retryTimeout, nil)
 	return &Client{r, newLeaseManager(r), o.Owner}, nil
 }
 
-// Close ends all waits, consumers and watchers with [ErrClosed], and releases all leases. It cancels the leases' contexts but does not
-// wait for work that is running under them, so stop that work first.
+// Close ends all waits, queued calls, consumers and watchers with [ErrClosed], and cancels the contexts of all leases.
+//
+// The lease of a function that the client runs, as in [Client.WithLock] or [Lease.Run], is renewed until that function returns, and is
+// then released. Close waits up to 5 s for such functions, unless one of them is its caller. All other leases are released at once.
 func (c *Client) Close() {
 	c.requester.close()
 	c.leases.close()
@@ -119,7 +123,10 @@ func baseURLs(urls []string) ([]string, error) {
 		urls = []string{orDefault(os.Getenv("LOCKSERVICE_URL"), "http://127.0.0.1:8080")}
 	}
 	var trimmed []string
-	for _, text := range urls {
+	for _, text := range strings.Split(strings.Join(urls, ","), ",") {
+		if text = strings.TrimSpace(text); text == "" {
+			continue
+		}
 		parsed, err := url.Parse(text)
 		isValid := err == nil && parsed.Host != "" && (parsed.Scheme == "http" || parsed.Scheme == "https")
 		if strings.ContainsAny(text, "?#") || strings.Contains(text, "@") && (!isValid || parsed.User != nil) {
@@ -129,6 +136,9 @@ func baseURLs(urls []string) ([]string, error) {
 			return nil, fmt.Errorf("lockservice: %q is not an http:// or https:// URL", text)
 		}
 		trimmed = append(trimmed, strings.TrimRight(text, "/"))
+	}
+	if len(trimmed) == 0 {
+		return nil, errors.New("lockservice: the list in Options.URLs or LOCKSERVICE_URL contains no URL")
 	}
 	return trimmed, nil
 }

@@ -37,9 +37,9 @@ type ConfigValue struct {
 	ETag string
 }
 
-// Decode unmarshals a JSON value.
+// Decode unmarshals a JSON value. A number in an interface value becomes a [json.Number].
 func (v ConfigValue) Decode(value any) error {
-	return json.Unmarshal(v.Body, value)
+	return unmarshal(v.Body, value)
 }
 
 // Get returns the current value. It fails with [ErrNotFound] if the key does not exist.

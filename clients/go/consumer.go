@@ -36,7 +36,8 @@ type ConsumeOptions struct {
 	// each failure, starting at the queue's backoff.
 	RetryDelay time.Duration
 	// ShutdownTimeout is how long running handlers may continue once the consumer is stopping, or [Forever]. Their contexts then end with
-	// the cause [ErrStopped], and their messages are returned to the queue within 3 s. Default: 20 s.
+	// the cause [ErrStopped], and Consume waits 3 s more. A message is returned to the queue only when its handler has ended, even if
+	// that is after Consume has returned. Default: 20 s.
 	ShutdownTimeout time.Duration
 	// OnError is called when a handler fails or loses its lease, and when an ack or nack fails. By default the error goes to the client's
 	// logger.
@@ -74,7 +75,7 @@ func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Messa
 	o.ShutdownTimeout = orDefault(o.ShutdownTimeout, 20*time.Second)
 	if o.OnError == nil {
 		o.OnError = func(err error, message *Message) {
-			q.client.requester.logger.Printf("lockservice: message %s of queue %q was not acknowledged: %v", message.MessageID, q.name, err)
+			q.client.requester.logger.Printf("lockservice: processing message %s of queue %q: %v", message.MessageID, q.name, err)
 		}
 	}
 	c := &consumer{queue: q, handle: handle, options: o, busy: make(chan struct{}, o.Concurrency)}
@@ -137,19 +138,17 @@ func (c *consumer) reserveSlots(ctx context.Context) (int, error) {
 	return maxMessagesPerRequest, nil
 }
 
-// process runs the handler and settles the message. It calls done once the message is settled, even if the handler is still running.
+// process runs the handler and settles the message. It calls done once the message is settled, or when a stopping consumer must no longer
+// wait for the handler. The lease is extended even then, so that no other consumer gets the message while the handler runs.
 func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 	var once sync.Once
-	finish := func(failure error) {
-		once.Do(func() {
-			defer done()
-			defer c.renewer.remove(message.lease)
-			if errors.Is(message.Check(), ErrStopped) {
-				failure = ErrStopped
-			}
-			c.settle(ctx.Done(), message, failure)
-		})
-	}
+	defer once.Do(done)
+	leases := c.queue.client.leases
+	defer leases.work.begin()()
+	leases.handled.Store(message.LeaseID(), message.lease)
+	defer leases.handled.Delete(message.LeaseID())
+	defer c.renewer.remove(message.lease)
+
 	running, markEnded := context.WithCancel(context.Background())
 	go func() {
 		select {
@@ -158,7 +157,9 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 			if sleep(running, c.options.ShutdownTimeout) == nil {
 				_ = message.lease.end(ErrStopped)
 				if sleep(running, cancellationTime) == nil {
-					finish(ErrStopped)
+					const format = "lockservice: the handler of message %s of queue %q is still running; it must return when its context ends"
+					leases.requester.logger.Printf(format, message.MessageID, c.queue.name)
+					once.Do(done)
 				}
 			}
 		}
@@ -169,18 +170,18 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 	defer func() {
 		value := recover()
 		markEnded()
-		finish(failure)
+		c.settle(ctx.Done(), message, failure)
 		if value != nil {
 			// The slot stays reserved, so that this dying process does not dequeue the message again.
 			panic(value)
 		}
 		<-c.busy
 	}()
-	if ctx.Err() != nil || message.Check() != nil {
+	if ctx.Err() != nil || leases.requester.isClosed() || message.Check() != nil {
 		failure = ReleaseMessage(0)
 		return
 	}
-	failure = c.handle(message.lease.Context(withoutCancel{ctx}), message)
+	failure = callWork(func() error { return c.handle(message.lease.Context(withoutCancel{ctx}), message) })
 	// A handler may react to its cancelled context by returning nil early. The context is cancelled while a fifth of the lease still
 	// remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the cancellation for a
 	// fault of the message, and reject it.
@@ -190,6 +191,16 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 }
 
 func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure error) {
+	if message.lease.wasReleased() {
+		// The handler has settled the message itself, for example in a transaction.
+		if failure != nil {
+			c.options.OnError(fmt.Errorf("the handler failed after its own ack or nack: %w", failure), message)
+		}
+		return
+	}
+	if errors.Is(message.Check(), ErrStopped) {
+		failure = ErrStopped
+	}
 	ctx, giveUp := context.WithCancel(context.Background())
 	defer giveUp()
 	go func(ctx context.Context) {

@@ -70,9 +70,16 @@ func (e *Election) runTerm(ctx context.Context, lead func(context.Context, *Leas
 	if err != nil {
 		return false, err
 	}
-	defer leadership.Release()
-	err = lead(leadership.Context(ctx), leadership)
-	cause := leadership.Check()
+	// A loss that only the release discovers did not cut the function short, so it is no reason to run the function again.
+	var cause error
+	hasReturned := false
+	err, ended := leadership.run(ctx, func(ctx context.Context, _ *Lease) error {
+		defer func() { cause, hasReturned = leadership.Check(), true }()
+		return lead(ctx, leadership)
+	})
+	if !hasReturned {
+		cause = ended
+	}
 	if errors.Is(cause, ErrClosed) {
 		return false, ErrClosed
 	}

@@ -104,6 +104,15 @@ func TestLostLockIsReleased(t *testing.T) {
 	}
 }
 
+func TestURLsCanBeACommaSeparatedList(t *testing.T) {
+	t.Setenv("LOCKSERVICE_URL", "http://a:1, http://b:2/ ,")
+	for _, option := range [][]string{nil, {"http://a:1,http://b:2"}} {
+		if urls, err := baseURLs(option); strings.Join(urls, " ") != "http://a:1 http://b:2" {
+			t.Errorf("%q: %v", urls, err)
+		}
+	}
+}
+
 func TestZeroBackoffIsSent(t *testing.T) {
 	var sent atomic.Value
 	client := clientOf(t, func(_, body string) { sent.Store(strings.TrimSpace(body)) })

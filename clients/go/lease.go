@@ -2,8 +2,10 @@ package lockservice
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,8 +26,10 @@ type Lease struct {
 
 	mu     sync.Mutex
 	expiry time.Duration
-	// cause is nil while the lease is held, and then ErrLeaseLost, ErrReleased or ErrClosed.
+	// cause is nil while the lease is held, and then ErrLeaseLost, ErrReleased, ErrClosed or ErrStopped.
 	cause error
+	// hasWork is set once the client runs a function under the lease. Closing the client then leaves the release to that function's end.
+	hasWork atomic.Bool
 	// isReleased is set once the service has been asked to release the lease, which is also done after a loss.
 	isReleased bool
 	// pendingReleases counts the holder's requests in flight that may release the lease.
@@ -79,7 +83,10 @@ func (l *Lease) Context(parent context.Context) context.Context {
 // Check returns nil while the lease is held, and otherwise [ErrLeaseLost], [ErrReleased] or [ErrClosed]. It reads the clock, so it is
 // correct even right after the process was paused. Call it before each step that requires the lease.
 func (l *Lease) Check() error {
-	if l.timeUntilLoss() > 0 {
+	l.mu.Lock()
+	hasEnded := l.cause != nil
+	l.mu.Unlock()
+	if !hasEnded && l.timeUntilLoss() > 0 {
 		return nil
 	}
 	return l.end(ErrLeaseLost)
@@ -116,10 +123,35 @@ func (l *Lease) Release() error {
 	return nil
 }
 
+// Run calls work and then releases the lease, even if work panics. The context passed to work comes from [Lease.Context]. If the client is
+// closed meanwhile, that context ends, but the lease is renewed until work has returned.
+//
+// Run normally returns work's error. If the lease was lost or the client was closed, it returns [ErrLeaseLost] or [ErrClosed] instead,
+// which wraps work's error unless that is [context.Canceled]. If the lease has already ended, work is not called.
+func (l *Lease) Run(ctx context.Context, work func(context.Context, *Lease) error) error {
+	return resultOfWork(l.run(ctx, work))
+}
+
+// run returns the errors of the work and of the release.
+func (l *Lease) run(ctx context.Context, work func(context.Context, *Lease) error) (err, ended error) {
+	if l.manager != nil {
+		defer l.manager.work.begin()()
+	}
+	defer func() { ended = l.Release() }()
+	// Close ends the lease before it reads hasWork. So either Close leaves the release to this function, or the check fails.
+	l.hasWork.Store(true)
+	if err := l.Check(); err != nil {
+		return err, nil
+	}
+	return callWork(func() error { return work(l.Context(ctx), l) }), nil
+}
+
+// timeUntilLoss is positive while the lease must be renewed. That includes a shutdown: the work has been asked to stop, but the next holder
+// must not start before it has.
 func (l *Lease) timeUntilLoss() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.cause != nil {
+	if l.isReleased || errors.Is(l.cause, ErrLeaseLost) || errors.Is(l.cause, ErrReleased) {
 		return 0
 	}
 	return l.expiry - now() - l.ttl/5
@@ -156,6 +188,12 @@ func (l *Lease) beginRelease(cause error) bool {
 	wasReleased := l.isReleased
 	l.isReleased = true
 	return !wasReleased
+}
+
+func (l *Lease) wasReleased() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.isReleased
 }
 
 // renewalRejected records that a renewal found the lease gone. The holder's own pending release may be the reason, so the loss is then
@@ -197,7 +235,7 @@ func (l *Lease) setCause(cause error) {
 
 // extend records a renewal. No renewal shortens a lease, so the order of the responses does not matter.
 func (l *Lease) extend(expiry time.Duration) {
-	if l.Check() == nil {
+	if l.timeUntilLoss() > 0 {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.expiry = longer(l.expiry, expiry)

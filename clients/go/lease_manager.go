@@ -14,20 +14,24 @@ const (
 	revocationStreamDelay = time.Second
 	// rejectedStreamDelay is how long to wait before trying again after the service rejected the revocation stream.
 	rejectedStreamDelay = 5 * time.Minute
+	// closeTimeout is how long closing the client waits for the work under its leases.
+	closeTimeout = 5 * time.Second
 )
 
 // A leaseManager acquires, renews and releases the leases of one client.
 type leaseManager struct {
 	requester *requester
 	renewer   *renewer
-	// pending counts the acquisitions and cleanups in flight, which close waits for. A sync.WaitGroup would not allow new ones to start
-	// during that wait.
-	pending int
-	idle    *sync.Cond
+	// pending counts the acquisitions and cleanups in flight, which close waits for.
+	pending activity
+	// work counts the application's functions that are running under a lease.
+	work activity
+	// handled maps a lease id to the *Lease of each message that a consumer is processing.
+	handled sync.Map
 }
 
 func newLeaseManager(r *requester) *leaseManager {
-	m := &leaseManager{requester: r, idle: sync.NewCond(&sync.Mutex{})}
+	m := &leaseManager{requester: r}
 	m.renewer = newRenewer(maxLeasesPerRequest, func(ids []string, resendAt time.Duration) (expiries, error) {
 		return readRenewal(r.sendRenewal(renewCall(ids), resendAt))
 	})
@@ -58,7 +62,7 @@ func (m *leaseManager) acquire(ctx context.Context, path string, body Object, wa
 
 // request is like acquire, for a request that the service may satisfy without granting a lease.
 func (m *leaseManager) request(ctx context.Context, path string, body Object, wait time.Duration) (lease *Lease, result response, err error) {
-	defer m.begin()()
+	defer m.pending.begin()()
 	wait = longer(wait, 0)
 	call := leaseRequest(path, body, wait)
 	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, path) }
@@ -67,8 +71,8 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 			if result, err = m.requester.send(ctx, call); err == nil {
 				lease, err = m.hold(result, path)
 			}
-			if lease != nil && (lease.Check() != nil || ctx.Err() != nil) {
-				// The caller has cancelled, or the response took so long that the lease has almost expired.
+			if lease != nil && (lease.Check() != nil || ctx.Err() != nil || m.requester.isClosed()) {
+				// The call was cancelled, or the response took so long that the lease has almost expired.
 				m.forget(lease)
 				m.releaseIDs([]string{lease.ID()}, lease.ttl, path)
 				lease = nil
@@ -78,6 +82,9 @@ func (m *leaseManager) request(ctx context.Context, path string, body Object, wa
 			}
 			if ctx.Err() != nil {
 				return ctx.Err()
+			}
+			if m.requester.isClosed() {
+				return ErrClosed
 			}
 			if now()-start-m.requester.retryTimeout > wait {
 				return &Error{Code: codeUnreachable, Detail: "every lease had almost expired when its response arrived; use a longer TTL"}
@@ -119,6 +126,7 @@ func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, call call
 func (m *leaseManager) releaseWith(ctx context.Context, lease *Lease, call call) error {
 	lease.beginPendingRelease()
 	defer lease.endPendingRelease()
+	call.isForHolder = true
 	_, err := m.sendAsHolder(ctx, lease, call)
 	if err == nil {
 		m.forget(lease)
@@ -161,7 +169,7 @@ func (m *leaseManager) renew(ctx context.Context, lease *Lease) error {
 
 // release returns false if the service reports that the lease had already ended.
 func (m *leaseManager) release(lease *Lease) bool {
-	defer m.begin()()
+	defer m.pending.begin()()
 	m.renewer.remove(lease)
 	return m.releaseIDs([]string{lease.ID()}, lease.Remaining(), lease.route)
 }
@@ -191,37 +199,40 @@ func (m *leaseManager) releaseAbandoned(replay func() (response, error), route s
 
 // inBackground runs a cleanup that close waits for.
 func (m *leaseManager) inBackground(cleanup func()) {
-	done := m.begin()
+	done := m.pending.begin()
 	go func() {
 		defer done()
 		cleanup()
 	}()
 }
 
-// begin makes close wait until the returned function is called.
-func (m *leaseManager) begin() (done func()) {
-	add := func(delta int) {
-		m.idle.L.Lock()
-		defer m.idle.L.Unlock()
-		m.pending += delta
-		m.idle.Broadcast()
+// close ends all leases, and releases those that have no work. The requester is already closed, so an acquisition that adds its lease too
+// late for this function releases that lease itself.
+func (m *leaseManager) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	leases := m.renewer.leases()
+	for _, lease := range leases {
+		if lease.Check() == nil {
+			_ = lease.end(ErrClosed)
+		}
 	}
-	add(1)
-	return func() { add(-1) }
+	// The client's own waiters leave first, so that they are not granted what it releases.
+	m.pending.wait(context.Background())
+	m.releaseIdle(leases)
+	if !isInsideWork() {
+		m.work.wait(ctx)
+	}
+	m.pending.wait(context.Background())
 }
 
-// close releases all leases. The requester is already closed, so no lease is added once the pending acquisitions have ended.
-func (m *leaseManager) close() {
-	m.idle.L.Lock()
-	for m.pending > 0 {
-		m.idle.Wait()
-	}
-	m.idle.L.Unlock()
+func (m *leaseManager) releaseIdle(leases []*Lease) {
+	defer m.pending.begin()()
 	var ids []string
 	var remaining time.Duration
-	for _, lease := range m.renewer.leases() {
-		m.renewer.remove(lease)
-		if lease.beginRelease(ErrClosed) {
+	for _, lease := range leases {
+		if !lease.hasWork.Load() && lease.beginRelease(ErrClosed) {
+			m.renewer.remove(lease)
 			ids, remaining = append(ids, lease.ID()), longer(remaining, lease.Remaining())
 		}
 	}
@@ -245,7 +256,7 @@ func (m *leaseManager) watchRevocations(ctx context.Context) {
 }
 
 func renewCall(ids []string) call {
-	return idempotentPost("/v1/leases/renew", Object{"leaseIds": ids})
+	return renewal("/v1/leases/renew", Object{"leaseIds": ids})
 }
 
 func readRenewal(result response, err error) (expiries, error) {

@@ -140,6 +140,24 @@ func TestCloseEndsWaitersAndLeaseContexts(t *testing.T) {
 	}
 }
 
+// The conformance suite checks the same for locks, permits and leadership.
+func TestCloseKeepsTheLeaseOfAComputationUntilItReturns(t *testing.T) {
+	t.Parallel()
+	closing := connect(service.URL)
+	var value int
+	compute := func(context.Context) (any, error) { return 2, nil }
+	expectError(t, closing.Once("closing").Get(ctx, &value, func(work context.Context) (any, error) {
+		closing.Close()
+		expectError(t, lockservice.Cause(work), lockservice.ErrClosed)
+		expectError(t, client.Once("closing").Get(ctx, &value, compute, &lockservice.OnceOptions{Wait: time.Second}), lockservice.ErrNotLoaded)
+		return 1, nil
+	}, &lockservice.OnceOptions{Lease: time.Hour}), lockservice.ErrClosed)
+
+	if err := client.Once("closing").Get(ctx, &value, compute, &lockservice.OnceOptions{Wait: timeout}); err != nil || value != 2 {
+		t.Errorf("%d: %v", value, err)
+	}
+}
+
 func TestSecretsAreNotPrinted(t *testing.T) {
 	t.Parallel()
 	lease := must(client.Lock("secret").Acquire(ctx))(t)

@@ -57,10 +57,9 @@ func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease,
 	return l.acquire(ctx, optionsOf(options), 0)
 }
 
-// WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context passed to work comes
-// from [Lease.Context], so it ends if the lock is lost. WithLock normally returns work's error. If the lock was lost, it returns
-// [ErrLeaseLost] instead, which wraps work's error unless that is [context.Canceled].
-func (c *Client) WithLock(ctx context.Context, name string, work func(context.Context, *Lease) error, options ...*LockOptions) (err error) {
+// WithLock acquires a lock as [Lock.Acquire] does, and calls work as [Lease.Run] does: work's context ends if the lock is lost or the
+// client is closed, and the lock is released when work has returned.
+func (c *Client) WithLock(ctx context.Context, name string, work func(context.Context, *Lease) error, options ...*LockOptions) error {
 	if work == nil {
 		return errors.New("lockservice: the function is nil")
 	}
@@ -68,10 +67,7 @@ func (c *Client) WithLock(ctx context.Context, name string, work func(context.Co
 	if err != nil {
 		return err
 	}
-	defer func() {
-		err = resultOfWork(err, lease.Release())
-	}()
-	return work(lease.Context(ctx), lease)
+	return lease.Run(ctx, work)
 }
 
 func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (*Lease, error) {

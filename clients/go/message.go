@@ -21,9 +21,9 @@ type Message struct {
 	lease       *Lease
 }
 
-// Decode unmarshals the JSON body into the value that body points to.
+// Decode unmarshals the JSON body into the value that body points to. A number in an interface value becomes a [json.Number].
 func (m *Message) Decode(body any) error {
-	return json.Unmarshal(m.Body, body)
+	return unmarshal(m.Body, body)
 }
 
 // LeaseID returns the secret with which a transaction can acknowledge this delivery. Do not log it.

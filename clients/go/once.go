@@ -48,14 +48,17 @@ func (o *Once) Get(ctx context.Context, value any, compute func(context.Context)
 		return err
 	}
 	if lease != nil {
-		defer lease.Release()
-		if reply.Value, err = o.publish(ctx, lease, compute, settings.TTL); err != nil {
+		err, _ = lease.run(ctx, func(context.Context, *Lease) (err error) {
+			reply.Value, err = o.publish(ctx, lease, compute, settings.TTL)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	} else if err := result.decode(&reply); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(reply.Value, value); err != nil {
+	if err := unmarshal(reply.Value, value); err != nil {
 		return fmt.Errorf("lockservice: %w", err)
 	}
 	return nil
@@ -73,9 +76,9 @@ func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.C
 	if err := resultOfWork(err, lease.Check()); err != nil {
 		return nil, err
 	}
-	value, err := json.Marshal(computed)
+	value, err := marshal(computed)
 	if err != nil {
-		return nil, fmt.Errorf("lockservice: %w", err)
+		return nil, err
 	}
 	body := omitZero(Object{"ttlMs": ttl})
 	body["value"] = json.RawMessage(value)

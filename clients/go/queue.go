@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -57,7 +58,8 @@ type EnqueueResult struct {
 	Duplicate bool `json:"duplicate"`
 }
 
-// Enqueue enqueues body as JSON. It fails with [ErrQueueFull] if the queue has reached its maximum length.
+// Enqueue enqueues body as JSON. It fails with [ErrQueueFull] if the queue has reached its maximum length. It sends nothing if JSON
+// would lose data, as for a struct without exported fields or a string that is not valid UTF-8.
 func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (EnqueueResult, error) {
 	o := optionsOf(options)
 	message := omitZero(Object{
@@ -94,7 +96,7 @@ type DequeueOptions struct {
 
 // Dequeue leases messages, and returns none if the wait elapses. Unlike [Queue.Consume], it does not extend their leases.
 func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Message, error) {
-	defer q.client.leases.begin()()
+	defer q.client.leases.pending.begin()()
 	o := optionsOf(options)
 	ttl := orDefault(o.Lease, defaultMessageLease)
 	send := func(call call) (response, error) { return q.client.requester.send(ctx, call) }
@@ -103,13 +105,12 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 	call.onAbandoned = q.returnAbandoned
 	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
 	// estimate leaves too little lease time, so the leases are extended before they are used.
-	start := now()
 	result, err := send(call)
 	if err != nil {
 		return nil, err
 	}
-	messages, err := readMessages(result, start, ttl)
-	if len(messages) == 0 || now()-start <= ttl/10 {
+	messages, err := readMessages(result, result.startedAt, ttl)
+	if len(messages) == 0 || now()-result.startedAt <= ttl/10 {
 		return messages, err
 	}
 	extended, err := q.extend(leaseIDs(messages), ttl, send)
@@ -173,9 +174,22 @@ func (q *Queue) Reject(ctx context.Context, reason string, messages ...*Message)
 
 func (q *Queue) settle(ctx context.Context, operation string, body Object, messages []*Message) error {
 	body["leaseIds"] = leaseIDs(messages)
+	if reason, ok := body["reason"].(string); ok {
+		// An error's text may quote binary data, which must not prevent the nack.
+		body["reason"] = strings.ToValidUTF8(reason, "\uFFFD")
+	}
+	for _, message := range messages {
+		message.lease.beginPendingRelease()
+		defer message.lease.endPendingRelease()
+	}
 	result, err := q.client.requester.send(ctx, endLease(q.path(operation), body))
 	for _, message := range messages {
-		message.lease.beginRelease(ErrReleased)
+		if err == nil {
+			message.lease.beginRelease(ErrReleased)
+		} else if message.Check() == nil {
+			// The message may have been settled. If it was not, a consumer still has to do that.
+			_ = message.lease.end(ErrReleased)
+		}
 	}
 	// After a retry, "lost" may only mean that the first attempt has settled the messages.
 	if err != nil || result.mayBeDuplicate {
@@ -190,7 +204,7 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 
 // extend restarts the leases of messages.
 func (q *Queue) extend(ids []string, ttl time.Duration, send func(call) (response, error)) (expiries, error) {
-	result, err := send(idempotentPost(q.path("extend"), Object{"leaseIds": ids, "leaseMs": ttl.Milliseconds()}))
+	result, err := send(renewal(q.path("extend"), Object{"leaseIds": ids, "leaseMs": ttl.Milliseconds()}))
 	if errors.Is(err, ErrLeaseLost) {
 		return nil, nil
 	}

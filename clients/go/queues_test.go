@@ -213,7 +213,7 @@ func TestQueueBackoffAppliesUnlessDelayIsGiven(t *testing.T) {
 	must(queue.EnqueueAll(ctx, 1, 2, 3))(t)
 	consuming, stop := context.WithCancel(ctx)
 	defer stop()
-	fail := func(context.Context, *lockservice.Message) error { return errors.New("first line\nsecond line") }
+	fail := func(context.Context, *lockservice.Message) error { return errors.New("first line\nsecond line \xff") }
 	expectError(t, queue.Consume(consuming, fail, &lockservice.ConsumeOptions{OnError: func(error, *lockservice.Message) { stop() }}), nil)
 	messages := must(queue.Dequeue(ctx, &lockservice.DequeueOptions{Max: 2}))(t)
 	expectError(t, queue.Nack(ctx, messages[0]), nil)
@@ -256,32 +256,47 @@ func TestInvalidConsumeArgumentsAreRejected(t *testing.T) {
 	}
 }
 
-func TestHandlerThatOutlastsShutdownTimeoutLosesItsMessage(t *testing.T) {
+func TestHandlerThatOutlastsShutdownTimeoutKeepsItsMessageUntilItEnds(t *testing.T) {
 	t.Parallel()
-	endOfTest := make(chan struct{})
-	defer close(endOfTest)
-	for _, name := range []string{"overdue-cooperative", "overdue-stuck"} {
-		queue, isStuck := client.Queue(name), name == "overdue-stuck"
+	queue := client.Queue("overdue")
+	must(queue.Enqueue(ctx, 1))(t)
+	consuming, stop := context.WithCancel(ctx)
+	defer stop()
+	cause, reported := make(chan error), make(chan error, 1)
+	expectError(t, queue.Consume(consuming, func(ctx context.Context, _ *lockservice.Message) error {
+		stop()
+		<-ctx.Done()
+		cause <- lockservice.Cause(ctx)
+		return nil
+	}, &lockservice.ConsumeOptions{
+		Lease: shortTTL, ShutdownTimeout: time.Millisecond, OnError: func(err error, _ *lockservice.Message) { reported <- err },
+	}), nil)
+
+	if messages := must(queue.Dequeue(ctx, &lockservice.DequeueOptions{Wait: shortTTL}))(t); len(messages) > 0 {
+		t.Error("The message was redelivered while its handler was running.")
+	}
+	expectError(t, <-cause, lockservice.ErrStopped)
+	expectError(t, <-reported, lockservice.ErrStopped)
+	if state := must(queue.Get(ctx))(t); state.Ready != 1 {
+		t.Errorf("The message was not returned: %+v", state)
+	}
+}
+
+func TestHandlerThatAcknowledgesItsOwnMessageCausesNoError(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("own-ack")
+	for name, handle := range map[string]func(context.Context, *lockservice.Message) error{
+		"Ack": func(ctx context.Context, message *lockservice.Message) error { return queue.Ack(ctx, message) },
+		"Transact": func(ctx context.Context, message *lockservice.Message) error {
+			ack := lockservice.Object{"queue": "own-ack", "leaseIds": []string{message.LeaseID()}}
+			return errorOf(client.Transact(ctx, lockservice.Transaction{Then: []lockservice.Object{{"ack": ack}}}))
+		},
+	} {
 		must(queue.Enqueue(ctx, 1))(t)
 		consuming, stop := context.WithCancel(ctx)
-		cause := make(chan error, 1)
-		var reported error
-		expectError(t, queue.Consume(consuming, func(ctx context.Context, _ *lockservice.Message) error {
-			stop()
-			<-ctx.Done()
-			cause <- lockservice.Cause(ctx)
-			if isStuck {
-				<-endOfTest
-			}
-			return nil
-		}, &lockservice.ConsumeOptions{
-			Lease: time.Hour, ShutdownTimeout: 100 * time.Millisecond, OnError: func(err error, _ *lockservice.Message) { reported = err },
-		}), nil)
-		stop()
-		expectError(t, <-cause, lockservice.ErrStopped)
-		expectError(t, reported, lockservice.ErrStopped)
-		if state := must(queue.Get(ctx))(t); state.Ready != 1 {
-			t.Errorf("The message of %s was not returned: %+v", name, state)
-		}
+		expectError(t, queue.Consume(consuming, func(ctx context.Context, message *lockservice.Message) error {
+			defer stop()
+			return handle(ctx, message)
+		}, &lockservice.ConsumeOptions{OnError: func(err error, _ *lockservice.Message) { t.Errorf("%s: %v", name, err) }}), nil)
 	}
 }

@@ -80,10 +80,19 @@ func TestReadmeJobIsDoneOnlyAfterItSucceeds(t *testing.T) {
 			t.Fatalf("The job that %s printed %q: %v", failure, output, err)
 		}
 	}
+	if started := must(client.Counters(ctx, "nightly:"))(t); len(started) == 0 || started[0].Value != 0 {
+		t.Errorf("The failed runs left the counters %+v.", started)
+	}
 	succeed := func() string { return string(must(exec.Command(program, "succeeds").Output())(t)) }
 	runs := strings.Count(succeed()+succeed(), "started")
 	// There are two periods if midnight has passed.
-	if periods := len(must(client.Counters(ctx, "nightly:"))(t)); runs == 0 || runs != periods {
+	periods := 0
+	for _, counter := range must(client.Counters(ctx, "nightly:"))(t) {
+		if counter.Value > 0 && counter.ExpiresInMs != nil {
+			periods++
+		}
+	}
+	if runs == 0 || runs != periods {
 		t.Errorf("The job succeeded %d times in %d periods.", runs, periods)
 	}
 }

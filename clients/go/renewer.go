@@ -41,14 +41,19 @@ func (r *renewer) add(lease *Lease) {
 		r.isRunning = true
 		go r.run()
 	}
-	r.wake()
+	// Each check visits all leases, so a check for each new lease would make a burst of acquisitions quadratic.
+	if r.due[lease] < now()+maxCheckInterval {
+		r.wake()
+	}
 }
 
 func (r *renewer) remove(lease *Lease) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.due, lease)
-	r.wake()
+	if len(r.due) == 0 {
+		r.wake()
+	}
 }
 
 func (r *renewer) leases() []*Lease {
@@ -104,7 +109,8 @@ func (r *renewer) sendDue() time.Duration {
 	current, isAnyDue := now(), false
 	var dueSoon []*Lease
 	for lease, due := range r.due {
-		if lease.Check() != nil {
+		if lease.timeUntilLoss() <= 0 {
+			_ = lease.end(ErrLeaseLost)
 			delete(r.due, lease)
 			continue
 		}

@@ -40,6 +40,9 @@ type requester struct {
 	logger         Logger
 	closed         chan struct{}
 	closeOnce      sync.Once
+	// Each kind of call has its own limiter, so that a burst of one kind does not delay the others. Background renewals and event streams
+	// have none.
+	calls, waits, holderCalls *limiter
 	// recordClock measures the age of idempotency records. Tests replace it.
 	recordClock func() time.Duration
 
@@ -55,11 +58,14 @@ func (r *requester) do(ctx context.Context, call call) error {
 
 // send sends a call until it succeeds, fails permanently, or both its wait and the retry timeout have elapsed.
 func (r *requester) send(ctx context.Context, call call) (result response, err error) {
+	if call.isForHolder {
+		return r.holderCalls.run(ctx, call, r.sendWithKey)
+	}
 	if call.wait <= 0 {
-		return r.sendWithKey(ctx, call)
+		return r.calls.run(ctx, call, r.sendWithKey)
 	}
 	err = r.untilClosed(ctx, func(ctx context.Context) error {
-		result, err = r.sendWaiting(ctx, call)
+		result, err = r.waits.run(ctx, call, r.sendWaiting)
 		return err
 	})
 	return result, err
@@ -107,7 +113,9 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 func (r *requester) retry(ctx context.Context, call call) (response, error) {
 	start, waited, backoff := now(), time.Duration(0), firstBackoff
 	// retryTime is measured from start. The cap keeps a RetryTimeout of Forever from overflowing.
-	retryTime := func() time.Duration { return longer(call.wait, shorter(r.retryTimeout, Forever/2)+waited) }
+	retryTime := func() time.Duration {
+		return longer(call.wait, shorter(r.retryTimeout, Forever/2)-call.usedRetryTime+waited)
+	}
 	var unknown *Error
 	// outage is why the previous attempt failed, or nil if the service was reachable.
 	var outage error
@@ -175,7 +183,8 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 		if now()+retryAfter >= deadline || r.recordClock()+retryAfter > recordExpiry {
 			return fail(failure)
 		}
-		if call.wait > 0 {
+		// A resend can arrive before the service has noticed the end of the previous attempt, which is not an outage.
+		if call.wait > 0 && problem.Code != codeInProgress {
 			r.logOutage(call.path, problem)
 		}
 		delay := longer(jitter(retryAfter, 0.25), jitter(backoff/2, 1))
@@ -280,11 +289,17 @@ func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response,
 		if c.token != "" {
 			request.Header.Set("Authorization", "Bearer "+c.token)
 		}
-		return c.http.Do(request)
+		response, err := c.http.Do(request)
+		// Compare the text, which also matches ENFILE, because the error of a DNS lookup does not wrap its cause.
+		if err != nil && !a.connected.Load() && strings.Contains(err.Error(), "too many open files") {
+			a.hasFailedLocally = true
+			return nil, errors.New("this process has too many open files, so nothing was sent; raise its limit (ulimit -n)")
+		}
+		return response, err
 	}
 	first, err := r.credentials.get(a.ctx, false)
 	if err != nil {
-		a.lacksCredential = true
+		a.hasFailedLocally = true
 		return nil, err
 	}
 	response, err := send(first)
@@ -297,7 +312,7 @@ func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response,
 	}
 	_ = response.Body.Close()
 	if err != nil {
-		a.lacksCredential = true
+		a.hasFailedLocally = true
 		return nil, err
 	}
 	return send(fresh)
@@ -305,7 +320,7 @@ func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response,
 
 // blame records the problem of an attempt if it is evidence against that attempt's instance.
 func (r *requester) blame(a *attempt, baseURL string, problem *Error) {
-	if problem.isInstanceFailure() && !a.lacksCredential {
+	if problem.isInstanceFailure() && !a.hasFailedLocally {
 		r.instances.fail(baseURL)
 		// Behind a TCP load balancer, pooled connections may lead to the same instance.
 		r.credentials.http(false).CloseIdleConnections()
@@ -338,10 +353,8 @@ func (r *requester) logOutage(path string, problem *Error) {
 
 // untilClosed runs wait with a context that also ends when the client is closed, and returns [ErrClosed] in that case.
 func (r *requester) untilClosed(parent context.Context, wait func(context.Context) error) error {
-	select {
-	case <-r.closed:
+	if r.isClosed() {
 		return ErrClosed
-	default:
 	}
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
@@ -368,7 +381,16 @@ func (r *requester) runLoop(ctx context.Context, loop func(context.Context) erro
 	return err
 }
 
-// close ends all waits. Other calls still work, so that leases can be released and messages acknowledged.
+func (r *requester) isClosed() bool {
+	select {
+	case <-r.closed:
+		return true
+	default:
+		return false
+	}
+}
+
+// close ends all waits and queued calls. Other calls still work, so that leases can be released and messages acknowledged.
 func (r *requester) close() {
 	r.closeOnce.Do(func() { close(r.closed) })
 }

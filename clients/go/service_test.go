@@ -37,7 +37,10 @@ var (
 
 // LOCKSERVICE_TEST_COMMAND starts the service. The default is dotnet run.
 func TestMain(m *testing.M) {
-	children := map[string]func() error{"paused": runPausedChild, "clock": runClockChild, "proxy": runProxyChild, "panic": runPanicChild}
+	children := map[string]func() error{
+		"paused": runPausedChild, "clock": runClockChild, "proxy": runProxyChild, "panic": runPanicChild,
+		"burst": runBurstChild, "no-files": runNoFilesChild,
+	}
 	if child := children[os.Getenv(childMode)]; child != nil {
 		if err := child(); err != nil {
 			log.Fatal(err)

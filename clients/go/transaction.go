@@ -22,7 +22,8 @@ type TransactionResult struct {
 	Results []json.RawMessage `json:"results"`
 }
 
-// Transact executes a transaction.
+// Transact executes a transaction. If it releases a lease or acknowledges the message of a running handler, the context of that lease or
+// handler ends with the cause [ErrReleased].
 //
 // Experimental: this is a preview feature, whose API may change in a minor release.
 func (c *Client) Transact(ctx context.Context, transaction Transaction) (TransactionResult, error) {
@@ -32,7 +33,9 @@ func (c *Client) Transact(ctx context.Context, transaction Transaction) (Transac
 		lease.beginPendingRelease()
 		defer lease.endPendingRelease()
 	}
-	result, err := sendJSON[TransactionResult](ctx, c.requester, write(http.MethodPost, "/v1/transactions", body, 0))
+	call := write(http.MethodPost, "/v1/transactions", body, 0)
+	call.isForHolder = len(released)+len(releasedByElse) > 0
+	result, err := sendJSON[TransactionResult](ctx, c.requester, call)
 	if err != nil {
 		releaseFailed(ctx, err, append(released, releasedByElse...)...)
 		return result, err
@@ -46,12 +49,19 @@ func (c *Client) Transact(ctx context.Context, transaction Transaction) (Transac
 	return result, nil
 }
 
-// releasedBy returns the client's leases that these operations release.
+// releasedBy returns the client's leases that these operations release or acknowledge.
 func releasedBy(manager *leaseManager, operations []Object) []*Lease {
 	var leases []*Lease
 	for _, operation := range operations {
+		var ack struct{ LeaseIDs []string }
+		readOperation(operation["ack"], &ack)
+		for _, id := range ack.LeaseIDs {
+			if lease, ok := manager.handled.Load(id); ok {
+				leases = append(leases, lease.(*Lease))
+			}
+		}
 		var release struct{ LeaseID string }
-		if text, err := json.Marshal(operation["release"]); err != nil || json.Unmarshal(text, &release) != nil || release.LeaseID == "" {
+		if readOperation(operation["release"], &release); release.LeaseID == "" {
 			continue
 		}
 		for _, lease := range manager.renewer.leases() {
@@ -61,4 +71,11 @@ func releasedBy(manager *leaseManager, operations []Object) []*Lease {
 		}
 	}
 	return leases
+}
+
+// readOperation converts the caller's map or struct. It ignores errors, because an invalid operation fails the transaction anyway.
+func readOperation(operation, fields any) {
+	if text, err := json.Marshal(operation); err == nil {
+		_ = json.Unmarshal(text, fields)
+	}
 }

@@ -27,7 +27,7 @@ func newHTTPClient(config *tls.Config) *http.Client {
 		DialContext: (&net.Dialer{Timeout: maxSilence, KeepAlive: 5 * time.Second}).DialContext,
 		// With HTTP/2 all calls would share one connection, so a retry would go to the same dead host.
 		ForceAttemptHTTP2:   false,
-		MaxIdleConnsPerHost: 100,
+		MaxIdleConnsPerHost: 2 * maxConcurrentCalls,
 		IdleConnTimeout:     time.Minute,
 		TLSClientConfig:     config,
 		TLSHandshakeTimeout: 30 * time.Second,
@@ -56,8 +56,8 @@ type attempt struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	timer  *time.Timer
-	// lacksCredential is set if the attempt ended because the client could not get its token.
-	lacksCredential bool
+	// hasFailedLocally is set if the attempt ended because the client could not get its token or open a socket.
+	hasFailedLocally bool
 	// net/http sets these from its own goroutines.
 	timedOut, dialed, connected atomic.Bool
 }
@@ -87,9 +87,9 @@ func (a *attempt) end() {
 	a.cancel()
 }
 
-// mayHaveBeenSent is false only without a token or after a failure to connect. A custom transport may not report its progress at all.
+// mayHaveBeenSent is false only after a local failure or a failure to connect. A custom transport may not report its progress at all.
 func (a *attempt) mayHaveBeenSent() bool {
-	return !a.lacksCredential && (a.connected.Load() || !a.dialed.Load())
+	return !a.hasFailedLocally && (a.connected.Load() || !a.dialed.Load())
 }
 
 // read reads a whole response. A heartbeat response consists of empty lines, a line with the real status and headers, and the real body.

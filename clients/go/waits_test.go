@@ -103,6 +103,21 @@ func TestWatchSurvivesOutageButNotTransientErrorOfItsHandler(t *testing.T) {
 	expectError(t, lock.Watch(limited, func(lockservice.Event) error { return failure }), failure)
 }
 
+func TestResendThatOvertakesTheEndOfItsPreviousAttemptLogsNothing(t *testing.T) {
+	t.Parallel()
+	var count atomic.Int32
+	log := make(logLines, 100)
+	waiter := clientWith(t, lockservice.Options{Logger: log}, func(*http.Request) (int, string) {
+		if count.Add(1) == 1 {
+			return http.StatusConflict, `{"code":"idempotency-in-progress"}`
+		}
+		return http.StatusOK, grant
+	})
+	if must(waiter.Lock("n").Acquire(ctx))(t); len(log) > 0 {
+		t.Error(<-log)
+	}
+}
+
 func TestFiniteWaitFailsOnceItHasElapsed(t *testing.T) {
 	t.Parallel()
 	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, RetryTimeout: 1, Logger: make(logLines, 100)}))(t)

@@ -17,7 +17,7 @@ import (
 type step struct {
 	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
 	GroupID, DeduplicationKey, Traceparent                 string
-	Outcome, Reason, StopAfter                             string
+	Outcome, Reason, StopAfter, Under                      string
 	URLs                                                   []string
 	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
 	LeaseMs, BusyMs, RetryDelayMs, DelayMs, By             int64
@@ -31,6 +31,8 @@ var (
 	leases = map[string]*Lease{}
 	// work has the context of each lease, which records the first reason for its end.
 	work = map[string]context.Context{}
+	// finishers has a function for each step "start", which lets the work return and waits for its wrapper.
+	finishers = map[string]func(){}
 )
 
 var errorNames = map[error]string{
@@ -90,6 +92,10 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "campaign":
 		election := client.Election(s.Name)
 		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
+	case "start":
+		err = s.start()
+	case "finish":
+		finishers[s.Name]()
 	case "lease":
 		lease, isLost := leases[s.Name], errors.Is(Cause(work[s.Name]), ErrLeaseLost)
 		return Object{"held": lease.Check() == nil, "lost": isLost, "remainingMs": lease.Remaining().Milliseconds()}, nil
@@ -147,6 +153,42 @@ func acquire[O any](ctx context.Context, s step, wait, try func(context.Context,
 	leases[s.Name] = lease
 	work[s.Name] = lease.Context(context.Background())
 	return Object{"fencingToken": lease.FencingToken()}, nil
+}
+
+func (s step) start() error {
+	started, finish, ended := make(chan struct{}), make(chan struct{}), make(chan error)
+	finishers[s.Name] = func() {
+		close(finish)
+		<-ended
+	}
+	go func() {
+		ended <- s.runUnderLease(context.Background(), func(ctx context.Context, _ *Lease) error {
+			close(started)
+			<-ctx.Done()
+			<-finish
+			return nil
+		})
+	}()
+	select {
+	case <-started:
+		return nil
+	case err := <-ended:
+		return err
+	}
+}
+
+func (s step) runUnderLease(ctx context.Context, work func(context.Context, *Lease) error) error {
+	switch s.Under {
+	case "lock":
+		return client.WithLock(ctx, s.Name, work, &LockOptions{TTL: ms(s.TTLMs)})
+	case "campaign":
+		return client.Election(s.Name).RunWhileLeader(ctx, work, &ElectionOptions{TTL: ms(s.TTLMs)})
+	}
+	permit, err := client.Semaphore(s.Name).Acquire(ctx, &SemaphoreOptions{TTL: ms(s.TTLMs)})
+	if err != nil {
+		return err
+	}
+	return permit.Run(ctx, work)
 }
 
 func (s step) consume(ctx context.Context) (any, error) {
