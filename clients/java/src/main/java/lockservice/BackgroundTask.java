@@ -57,6 +57,11 @@ public abstract class BackgroundTask implements AutoCloseable {
     /** Runs in the closing thread if the task has not ended in time. */
     void abandon() {}
 
+    /** Whether the task waits for the calling thread, which therefore must not wait for the task. */
+    boolean ownsCurrentThread() {
+        return Thread.currentThread() == thread;
+    }
+
     final synchronized BackgroundTask start() {
         resource.client.register(this);
         thread.start();
@@ -99,7 +104,7 @@ public abstract class BackgroundTask implements AutoCloseable {
     @Override
     public final void close() {
         stop();
-        if (Thread.currentThread() == thread) {
+        if (ownsCurrentThread()) {
             return;
         }
         if (!Threads.uninterruptibly(() -> ended.await(stoppedAt + stopTimeout - Clock.now(), NANOSECONDS))) {

@@ -41,6 +41,12 @@ final class Call {
     /** Whether the call gives something back. Such a call is retried after status 429, and still works after the client was closed. */
     boolean isCleanup;
 
+    /** Whether the call renews or may end a lease, so that it must not queue behind other calls. */
+    boolean isForHolder;
+
+    /** When the call left the client's queue, before its first attempt. */
+    long startedAt;
+
     /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this undoes it. */
     @Nullable Consumer<Response> undo;
 
@@ -135,6 +141,11 @@ final class Call {
 
     Call cleanup() {
         isCleanup = true;
+        return forHolder();
+    }
+
+    Call forHolder() {
+        isForHolder = true;
         return this;
     }
 

@@ -31,7 +31,8 @@ public final class ClientBuilder {
 
     /**
      * Sets the base URLs of the service's instances, which may include a path. The client routes by resource, and fails over after
-     * an error. The default is {@code LOCKSERVICE_URL}, or else {@code http://127.0.0.1:8080}.
+     * an error. The default is {@code LOCKSERVICE_URL}, or else {@code http://127.0.0.1:8080}. The variable, and each argument, can be a
+     * comma-separated list.
      */
     public ClientBuilder urls(String... baseUrls) {
         return urls(List.of(baseUrls));
@@ -109,7 +110,8 @@ public final class ClientBuilder {
 
     /**
      * Sets the mapper for message bodies and other values of the application. The client uses a copy that also rejects missing and null
-     * record components. The default mapper ignores unknown fields, and uses the Jackson modules that it finds on the class path.
+     * record components, and values that would lose data. The default mapper ignores unknown fields, rejects NaN and infinities, reads
+     * untyped decimal numbers as {@code BigDecimal}, and uses the Jackson modules that it finds on the class path.
      */
     public ClientBuilder objectMapper(ObjectMapper mapper) {
         objectMapper = Objects.requireNonNull(mapper, "mapper");

@@ -74,7 +74,12 @@ public final class DistributedQueue<T> extends Resource {
         return new DistributedQueue<>(client, name(), type, value != null && value.matches("[0-9a-f-]{55}") ? value : null);
     }
 
-    /** Enqueues a message, or throws {@link QueueFullException}. */
+    /**
+     * Enqueues a message.
+     *
+     * @throws QueueFullException if the queue has reached its maximum length
+     * @throws IllegalArgumentException if JSON cannot hold the whole body. Nothing was sent
+     */
     public EnqueueResult enqueue(T body) {
         return enqueue(body, MessageOptions.DEFAULT);
     }
@@ -107,17 +112,16 @@ public final class DistributedQueue<T> extends Resource {
      * @param lease how long the messages are hidden from other consumers. They count as lost after four fifths of that time
      */
     public List<Message<T>> dequeue(int max, Duration wait, Duration lease) throws InterruptedException {
-        long start = Clock.now();
         long ttl = MILLISECONDS.toNanos(lease.toMillis());
-        Consumer<Response> giveBack = late -> giveBack(toMessages(late, start, ttl));
+        Consumer<Response> giveBack = late -> giveBack(toMessages(late, 0, ttl));
         Call call = Call.leaseRequest(path + "/dequeue", Fields.of("max", max).with("leaseMs", lease).with("owner", client.owner()))
                 .waiting(Clock.nanos(wait))
                 .undoneBy(giveBack);
         client.leases.activity.begin();
         try {
             Response response = requester.await(call);
-            List<Message<T>> messages = toMessages(response, start, ttl);
-            if (messages.isEmpty() || Clock.now() - start <= ttl / 10) {
+            List<Message<T>> messages = toMessages(response, call.startedAt, ttl);
+            if (messages.isEmpty() || Clock.now() - call.startedAt <= ttl / 10) {
                 return messages;
             }
             // The response does not say when the leases began, so they count from the request. After a long wait, too little would remain.
@@ -191,20 +195,20 @@ public final class DistributedQueue<T> extends Resource {
         return options.fields.with("body", client.json.toTree(Objects.requireNonNull(body, "body")));
     }
 
-    /** Extends leases that all have the same TTL, and ends those that the service reports as lost. */
-    void extend(List<LeaseState> leases, Sender sender) throws InterruptedException {
+    /** Extends leases that all have the same TTL, and passes those that the service reports as lost to {@code onRejected}. */
+    void extend(List<LeaseState> leases, Sender sender, Consumer<LeaseState> onRejected) throws InterruptedException {
         try {
             Response response = sender.send(extendCall(leases));
             List<String> lost = response.list("lost", String.class);
             for (LeaseState lease : leases) {
                 if (lost.contains(lease.id)) {
-                    lease.endAsRevoked();
+                    onRejected.accept(lease);
                 } else {
                     lease.renewed(response.sentAt(), lease.ttl());
                 }
             }
         } catch (LeaseLostException | NotFoundException e) {
-            leases.forEach(LeaseState::endAsRevoked);
+            leases.forEach(onRejected);
         }
     }
 
@@ -233,7 +237,7 @@ public final class DistributedQueue<T> extends Resource {
     }
 
     private Call extendCall(List<LeaseState> leases) {
-        return Call.idempotent(path + "/extend", Leases.idsOf(leases).with("leaseMs", Duration.ofNanos(leases.get(0).ttl())));
+        return Call.idempotent(path + "/extend", Leases.idsOf(leases).with("leaseMs", Duration.ofNanos(leases.get(0).ttl()))).forHolder();
     }
 
     /** Returns messages that were leased but will not reach the application. */

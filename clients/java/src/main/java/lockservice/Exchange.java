@@ -15,6 +15,7 @@ import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.net.http.HttpTimeoutException;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
@@ -133,8 +134,15 @@ final class Exchange implements AutoCloseable {
     boolean mayHaveBeenSent() {
         boolean neverConnected = failure instanceof ConnectException
                 || failure instanceof HttpConnectTimeoutException
-                || failure instanceof SSLHandshakeException;
+                || failure instanceof SSLHandshakeException
+                || isOutOfFiles(failure);
         return upload.get() == Upload.STARTED && !(neverConnected && request.body().length == 0);
+    }
+
+    /** Java has no exception for EMFILE and ENFILE, and wraps the system's message differently in each version. */
+    static boolean isOutOfFiles(@Nullable Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> String.valueOf(cause.getMessage()).contains("Too many open files"));
     }
 
     /** Aborts the exchange, and closes its connection, unless the response is complete. */
@@ -159,6 +167,10 @@ final class Exchange implements AutoCloseable {
     }
 
     private LockServiceException unreachable(Throwable cause) {
+        if (isOutOfFiles(cause)) {
+            String detail = "This process has too many open files, so nothing was sent to " + baseUrl + ". Raise its limit (ulimit -n).";
+            return Problem.local(Problem.UNREACHABLE, detail).toException(cause);
+        }
         // Without an identity, the token callback has failed, which says nothing about the instance.
         if (identity != null) {
             requester.instances.fail(baseUrl);

@@ -19,6 +19,8 @@ import java.util.concurrent.locks.Lock;
  * {@link #fencingToken} with your writes, or check {@link #lease}. After a loss, locking again and every {@link #unlock} throw
  * {@link LeaseLostException}, until the thread has unlocked as often as it had locked. {@link #isHeldByCurrentThread} ends that state
  * too. Any method that sends a request can throw a {@link LockServiceException}.
+ *
+ * <p>Closing the client is reported like a loss, with {@link ClientClosedException}, but the lock is released only when the thread unlocks.
  */
 public final class FencedLock implements Lock {
     private final DistributedLock lock;
@@ -95,8 +97,7 @@ public final class FencedLock implements Lock {
         Hold hold = ownHold();
         hold.add(mode, -1);
         if (hold.reads == 0 && hold.writes == 0) {
-            holds.remove(owner());
-            if (!hold.lease.release()) {
+            if (!leave()) {
                 throw hold.lease.state.toException(null);
             }
             return;
@@ -131,7 +132,7 @@ public final class FencedLock implements Lock {
      */
     public boolean isHeldByCurrentThread() {
         if (getHoldCount() > 0 && !lease().isHeld()) {
-            holds.remove(owner());
+            leave();
         }
         return getHoldCount() > 0;
     }
@@ -167,10 +168,25 @@ public final class FencedLock implements Lock {
     }
 
     private boolean enter(Lease lease) {
+        lock.client.leases.beginWork(lease);
         Hold hold = new Hold(lease);
         hold.add(mode, 1);
         holds.put(owner(), hold);
+        if (lease.state.status() == LeaseState.Status.CLOSED) {
+            leave();
+            throw lease.state.toException(null);
+        }
         return true;
+    }
+
+    /** Ends the thread's hold, and returns whether the lease was held until now. */
+    private boolean leave() {
+        Lease lease = holds.remove(owner()).lease;
+        try {
+            return lease.release();
+        } finally {
+            lock.client.leases.endWork(lease);
+        }
     }
 
     private Hold ownHold() {

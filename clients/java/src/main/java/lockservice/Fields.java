@@ -39,6 +39,6 @@ final class Fields {
     }
 
     byte[] bytes() {
-        return Json.write(Json.WIRE, json);
+        return Json.write(json);
     }
 }

@@ -26,10 +26,15 @@ final class Instances {
     private record ExpectedResponse(String url, long dueAt) {}
 
     Instances(List<String> urls) {
-        if (urls.isEmpty()) {
+        this.urls = Stream.of(String.join(",", urls).split(","))
+                .map(String::strip)
+                .filter(url -> !url.isEmpty())
+                .map(Instances::validUrl)
+                .distinct()
+                .toList();
+        if (this.urls.isEmpty()) {
             throw new IllegalArgumentException("At least one URL is required.");
         }
-        this.urls = urls.stream().map(Instances::validUrl).distinct().toList();
     }
 
     int count() {

@@ -1,7 +1,10 @@
 package lockservice;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
@@ -16,6 +19,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.Map;
 import java.util.function.Function;
 import org.jetbrains.annotations.Nullable;
 
@@ -34,30 +39,45 @@ final class Json {
 
     private final ObjectMapper mapper;
 
+    private record Converted(String text, JsonNode tree) {}
+
     Json(@Nullable ObjectMapper custom) {
-        ObjectMapper base = custom != null
-                ? custom.copy()
-                : new ObjectMapper()
-                        .findAndRegisterModules()
-                        .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-                        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, DeserializationFeature.ACCEPT_FLOAT_AS_INT);
-        mapper = base.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).registerModule(RequiredComponents.module());
+        mapper = (custom != null ? custom.copy() : defaultMapper())
+                .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .registerModules(RequiredComponents.module(), WholeValues.module());
     }
 
-    byte[] toBytes(@Nullable Object value) {
-        return write(mapper, value);
-    }
-
+    /** Converts a value, or throws {@link IllegalArgumentException} if JSON cannot hold all of it. */
     JsonNode toTree(@Nullable Object value) {
+        return convert(value).tree();
+    }
+
+    /** Like {@link #toTree}, but keeps the mapper's formatting. */
+    byte[] toBytes(@Nullable Object value) {
+        return convert(value).text().getBytes(UTF_8);
+    }
+
+    private Converted convert(@Nullable Object value) {
         try {
-            return WIRE.readTree(toBytes(value));
+            // This also rejects cycles, which withTypeIds would follow forever.
+            String text = mapper.writeValueAsString(value);
+            boolean hasDefaultTyping = mapper.getSerializationConfig().getDefaultTyper(null) != null;
+            if ((value instanceof Map || value instanceof Collection) && !hasDefaultTyping) {
+                text = mapper.writeValueAsString(WholeValues.withTypeIds(value));
+            }
+            if (!UTF_8.newEncoder().canEncode(text)) {
+                throw new IllegalArgumentException("The value has a string with an unpaired surrogate, which is not valid Unicode.");
+            }
+            return new Converted(text, WIRE.reader().with(JsonParser.Feature.STRICT_DUPLICATE_DETECTION).readTree(text));
         } catch (IOException e) {
-            throw new IllegalArgumentException("The value is not valid JSON: " + e.getMessage(), e);
+            // Jackson's advice to enable a feature is about the client's own parser.
+            String reason = reasonOf(e).replaceFirst(": enable .*", "");
+            throw new IllegalArgumentException("The value cannot be written as JSON: " + reason, e);
         }
     }
 
     <T> T read(JsonNode json, JavaType type) {
-        return read(write(WIRE, json), type);
+        return read(write(json), type);
     }
 
     <T> T read(byte[] json, JavaType type) {
@@ -65,8 +85,7 @@ final class Json {
         try {
             value = mapper.readValue(json, type);
         } catch (IOException e) {
-            String reason = e instanceof JsonProcessingException invalid ? invalid.getOriginalMessage() : e.getMessage();
-            throw new IllegalArgumentException("The JSON value is not a valid " + type.toCanonical() + ": " + reason, e);
+            throw new IllegalArgumentException("The JSON value is not a valid " + type.toCanonical() + ": " + reasonOf(e), e);
         }
         if (value == null) {
             throw new IllegalArgumentException("The JSON value is null, which is not a valid " + type.toCanonical() + ".");
@@ -74,12 +93,29 @@ final class Json {
         return value;
     }
 
-    static byte[] write(ObjectMapper mapper, @Nullable Object value) {
+    static byte[] write(JsonNode json) {
         try {
-            return mapper.writeValueAsBytes(value);
+            return WIRE.writeValueAsBytes(json);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("The value cannot be written as JSON: " + e.getOriginalMessage(), e);
         }
+    }
+
+    private static String reasonOf(IOException e) {
+        return String.valueOf(e instanceof JsonProcessingException invalid ? invalid.getOriginalMessage() : e.getMessage());
+    }
+
+    private static ObjectMapper defaultMapper() {
+        return JsonMapper.builder()
+                .findAndAddModules()
+                .nodeFactory(WIRE.getNodeFactory())
+                .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                // NaN would arrive as a string. Without its quotes it is not JSON, so toTree rejects it.
+                .disable(JsonWriteFeature.WRITE_NAN_AS_STRINGS)
+                .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+                .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+                .build();
     }
 
     private static <T> JsonDeserializer<T> fromText(Function<String, T> parse) {

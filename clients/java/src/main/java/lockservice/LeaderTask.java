@@ -23,7 +23,8 @@ final class LeaderTask extends BackgroundTask {
             lease.run(work);
             stop();
         } catch (Throwable e) {
-            if (isStopping() && (e instanceof InterruptedException || e.getCause() instanceof InterruptedException)) {
+            boolean wasInterrupted = e instanceof InterruptedException || e.getCause() instanceof InterruptedException;
+            if (isStopping() && (wasInterrupted || e instanceof ClientClosedException)) {
                 return;
             }
             if (lease.state.status() != LeaseState.Status.LOST) {
@@ -37,12 +38,12 @@ final class LeaderTask extends BackgroundTask {
         }
     }
 
-    /** The work is still running, so resigning would let a second leader start at once. The lease is left to expire instead. */
+    /** The work is still running, so resigning would let a second leader start. The lease is renewed until the work returns. */
     @Override
     void abandon() {
         Lease lease = leadership;
         if (lease != null) {
-            lease.state.end(LeaseState.Status.CLOSED, "is no longer renewed, because the leader was stopped");
+            lease.state.end(LeaseState.Status.CLOSED, "ended because the leader was stopped");
         }
     }
 }

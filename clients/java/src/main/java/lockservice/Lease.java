@@ -129,14 +129,13 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Runs the work in the calling thread, and then releases the lease. If the lease is lost or the client is closed, the thread is
-     * interrupted. That interrupt is cleared before this method returns.
+     * interrupted. That interrupt is cleared before this method returns. A closed client renews the lease until the work has returned.
      *
      * @throws LeaseLostException if the lease was lost, even if the work returned normally. The work's own exception is its cause
      * @throws ClientClosedException if the client was closed before the work ended
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
-        outlivesClient = true;
-        leases.activity.begin();
+        leases.beginWork(this);
         try {
             T result;
             Interrupter interrupter = new Interrupter(state);
@@ -155,7 +154,7 @@ public final class Lease implements AutoCloseable {
             return result;
         } finally {
             release();
-            leases.activity.end();
+            leases.endWork(this);
         }
     }
 

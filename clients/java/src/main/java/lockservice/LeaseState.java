@@ -57,6 +57,11 @@ final class LeaseState {
         return status() == Status.HELD;
     }
 
+    /** Renewal continues during a shutdown: the work has been asked to stop, but the next holder must not start before it has. */
+    synchronized boolean needsRenewal() {
+        return isHeld() || (status == Status.CLOSED && !isReleaseClaimed && !isRenewalRejected && Clock.now() < lossAt());
+    }
+
     synchronized long ttl() {
         return ttl;
     }
@@ -75,7 +80,7 @@ final class LeaseState {
 
     /** Records a renewal. No renewal shortens a lease or its TTL, so the order of the responses does not matter. */
     synchronized void renewed(long sentAt, long granted) {
-        if (isHeld()) {
+        if (needsRenewal()) {
             ttl = Math.max(ttl, granted);
             expiry = Math.max(expiry, sentAt + granted);
             renewalFailure = null;

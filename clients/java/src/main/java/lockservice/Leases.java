@@ -27,8 +27,16 @@ final class Leases {
     final Requester requester;
     final Renewer renewer = new Renewer(this::renewOnce, MAX_LEASES_PER_REQUEST, this::watchRevocations);
 
-    /** The acquisitions and the work under a lease that are in flight. Closing the client waits for them briefly. */
+    /** The acquisitions and dequeues in flight. Closing the client waits for them briefly. */
     final Activity activity = new Activity();
+
+    /** The leases of the messages that workers are processing, by lease id. */
+    final Map<String, LeaseState> handled = new ConcurrentHashMap<>();
+
+    /** The thread that works under each lease. Closing the client waits for that work briefly. */
+    private final Map<Lease, Thread> working = new ConcurrentHashMap<>();
+
+    private final Activity work = new Activity();
 
     /** The releases, acks and nacks in flight. Closing the client waits while they are retried. */
     private final Activity cleanups = new Activity();
@@ -92,6 +100,18 @@ final class Leases {
         }
     }
 
+    /** Leaves a lease's release to the calling thread. Check the lease afterwards, because the client may have been closed just before. */
+    void beginWork(Lease lease) {
+        lease.outlivesClient = true;
+        working.put(lease, Thread.currentThread());
+        work.begin();
+    }
+
+    void endWork(Lease lease) {
+        working.remove(lease);
+        work.end();
+    }
+
     /** Stops tracking a lease, and returns whether the caller is the first to give it back. */
     boolean claimRelease(LeaseState lease) {
         boolean isFirst = lease.claimRelease();
@@ -100,13 +120,19 @@ final class Leases {
         return isFirst;
     }
 
-    /** Returns the held leases that these operations of a transaction release. */
+    /** Returns the held leases that these operations of a transaction release or acknowledge. */
     List<LeaseState> releasedBy(JsonNode operations) {
         List<LeaseState> released = new ArrayList<>();
         for (JsonNode operation : operations) {
             Lease lease = held.get(operation.at("/release/leaseId").asText());
             if (lease != null) {
                 released.add(lease.state);
+            }
+            for (JsonNode id : operation.at("/ack/leaseIds")) {
+                LeaseState message = handled.get(id.asText());
+                if (message != null) {
+                    released.add(message);
+                }
             }
         }
         return released;
@@ -124,7 +150,8 @@ final class Leases {
             // After a retry, "lost" may only mean that the first attempt has released the leases.
             if (!response.mayBeDuplicate()) {
                 List<String> lost = response.list("lost", String.class);
-                leases.stream().filter(lease -> lost.contains(lease.id)).forEach(LeaseState::releasedTooLate);
+                // A lease can also expire while its release is queued, which is after the end of its work.
+                leases.stream().filter(lease -> lost.contains(lease.id) && lease.remaining() > 0).forEach(LeaseState::releasedTooLate);
             }
         } catch (LockServiceException e) {
             String first = leases.get(0).description;
@@ -142,8 +169,8 @@ final class Leases {
         }
     }
 
-    /** Ends all leases. A lease under which work may still be running is released by its holder, or else expires. */
-    void close() {
+    /** Ends all leases. A lease under which work may still be running is released by its holder. */
+    synchronized void close() {
         List<LeaseState> idle = new ArrayList<>();
         for (Lease lease : held.values()) {
             lease.state.end(LeaseState.Status.CLOSED, "ended because the client was closed");
@@ -154,8 +181,15 @@ final class Leases {
         for (List<LeaseState> batch : Renewer.batches(idle, MAX_LEASES_PER_REQUEST)) {
             cleanups.start(() -> release(batch, "/v1/leases", Clock.FOREVER));
         }
+    }
+
+    /** Waits for the work and the releases after {@link #close}. Work that closes the client does not wait for itself. */
+    void awaitClosed() {
         long start = Clock.now();
         activity.awaitIdle(start + BackgroundTask.STOP_TIMEOUT);
+        if (!working.containsValue(Thread.currentThread())) {
+            work.awaitIdle(start + BackgroundTask.STOP_TIMEOUT);
+        }
         requester.withdrawals.awaitIdle(start + Requester.CLEANUP_TIMEOUT);
         cleanups.awaitIdle(start + Math.max(requester.retryTimeout, Requester.CLEANUP_TIMEOUT));
     }
@@ -165,7 +199,7 @@ final class Leases {
     }
 
     static Call renewCall(List<LeaseState> leases, @Nullable Duration ttl) {
-        return Call.idempotent("/v1/leases/renew", idsOf(leases).with("ttlMs", ttl));
+        return Call.idempotent("/v1/leases/renew", idsOf(leases).with("ttlMs", ttl)).forHolder();
     }
 
     static void recordRenewal(List<LeaseState> leases, Response response, Consumer<LeaseState> onRejected) {
@@ -212,8 +246,6 @@ final class Leases {
     private void renewOnce(List<LeaseState> leases, long resendAt) throws InterruptedException {
         try {
             recordRenewal(leases, requester.sendRenewal(renewCall(leases, null), resendAt), LeaseState::renewalRejected);
-        } catch (ClientClosedException e) {
-            // The leases have ended with the client.
         } catch (LockServiceException e) {
             requester.logOutage("/v1/leases/renew", e);
             throw e;

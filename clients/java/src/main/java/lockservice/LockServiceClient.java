@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jetbrains.annotations.ApiStatus;
 
 /**
@@ -25,7 +24,6 @@ public final class LockServiceClient implements AutoCloseable {
     final Map<FencedLock.Owner, FencedLock.Hold> holds = new ConcurrentHashMap<>();
 
     private final String owner;
-    private final ReentrantLock closing = new ReentrantLock();
 
     /** Guards itself and {@code acceptsTasks}. */
     private final Set<BackgroundTask> tasks = new HashSet<>();
@@ -157,7 +155,9 @@ public final class LockServiceClient implements AutoCloseable {
         releasedByThen.forEach(LeaseState::beginPendingRelease);
         releasedByElse.forEach(LeaseState::beginPendingRelease);
         try {
-            TransactionResult result = requester.send(Call.post("/v1/transactions", fields)).as(TransactionResult.class);
+            Call call = Call.post("/v1/transactions", fields);
+            call.isForHolder = !releasedByThen.isEmpty() || !releasedByElse.isEmpty();
+            TransactionResult result = requester.send(call).as(TransactionResult.class);
             List<LeaseState> released = result.succeeded() ? releasedByThen : releasedByElse;
             released.forEach(leases::claimRelease);
             return result;
@@ -177,29 +177,27 @@ public final class LockServiceClient implements AutoCloseable {
      * <ol>
      *   <li>It stops all {@link BackgroundTask}s and waits for them. Their handlers can still use the client.
      *   <li>It ends all other calls and leases with {@link ClientClosedException}, which interrupts work that runs in {@link Lease#call}.
-     *   <li>It releases the leases, with the usual retries. The lease of interrupted work is released once the work has returned, for
-     *       which it waits up to 5 s. Every other lease that the client renews is released at once, so stop its work first.
+     *   <li>It releases the leases, with the usual retries. The lease of interrupted work or of a {@link FencedLock} is renewed until the
+     *       work has returned or unlocked, for which it waits up to 5 s. Every other lease that the client renews is released at once, so
+     *       stop its work first.
      * </ol>
+     *
+     * <p>A task that calls this method does not wait for the tasks, and work under a lease does not wait for such work.
      */
     @Override
     public void close() {
-        closing.lock();
-        try {
-            if (requester.closeSignal.isClosed()) {
-                return;
-            }
-            List<BackgroundTask> running;
-            synchronized (tasks) {
-                acceptsTasks = false;
-                running = List.copyOf(tasks);
-            }
-            running.forEach(BackgroundTask::stop);
-            running.forEach(BackgroundTask::close);
-            requester.closeSignal.close();
-            leases.close();
-        } finally {
-            closing.unlock();
+        List<BackgroundTask> running;
+        synchronized (tasks) {
+            acceptsTasks = false;
+            running = List.copyOf(tasks);
         }
+        running.forEach(BackgroundTask::stop);
+        if (running.stream().noneMatch(BackgroundTask::ownsCurrentThread)) {
+            running.forEach(BackgroundTask::close);
+        }
+        requester.closeSignal.close();
+        leases.close();
+        leases.awaitClosed();
     }
 
     void register(BackgroundTask task) {

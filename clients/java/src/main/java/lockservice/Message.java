@@ -20,8 +20,8 @@ public final class Message<T> {
     /** Whether a worker has begun to process the message. */
     volatile boolean isStarted;
 
-    /** Interrupts the worker's handler. It is set before the handler starts. */
-    volatile @Nullable Interrupter interrupter;
+    /** The thread of the worker's handler. It is set before the handler starts. */
+    volatile @Nullable Thread thread;
 
     private final DistributedQueue<T> queue;
     private final Delivery delivery;
@@ -106,7 +106,7 @@ public final class Message<T> {
     public void extend() {
         check();
         Requester.unchecked(() -> {
-            queue.extend(List.of(lease), queue.requester::await);
+            queue.extend(List.of(lease), queue.requester::await, LeaseState::endAsRevoked);
             return null;
         });
         check();

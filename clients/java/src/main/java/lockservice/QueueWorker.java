@@ -14,9 +14,6 @@ import org.jetbrains.annotations.Nullable;
 final class QueueWorker<T> extends BackgroundTask {
     private static final int MAX_MESSAGES_PER_REQUEST = 100;
 
-    /** How long an interrupted handler may take before its message is returned without it. */
-    private static final long INTERRUPT_TIMEOUT = SECONDS.toNanos(3);
-
     private final DistributedQueue<T> queue;
     private final MessageHandler<T> handler;
     private final Duration lease;
@@ -36,14 +33,15 @@ final class QueueWorker<T> extends BackgroundTask {
             Duration lease,
             @Nullable Duration retryDelay,
             long shutdownTimeout) {
-        super(queue, shutdownTimeout + INTERRUPT_TIMEOUT + STOP_TIMEOUT + SECONDS.toNanos(1));
+        super(queue, shutdownTimeout + STOP_TIMEOUT + SECONDS.toNanos(1));
         this.queue = queue;
         this.handler = handler;
         this.lease = lease;
         this.retryDelay = retryDelay;
         this.shutdownTimeout = shutdownTimeout;
         slots = new Semaphore(concurrency);
-        Renewer.Sender extend = (leases, resendAt) -> queue.extend(leases, call -> queue.requester.sendRenewal(call, resendAt));
+        Renewer.Sender extend = (leases, resendAt) ->
+                queue.extend(leases, call -> queue.requester.sendRenewal(call, resendAt), LeaseState::renewalRejected);
         renewer = new Renewer(extend, MAX_MESSAGES_PER_REQUEST, null);
     }
 
@@ -74,19 +72,13 @@ final class QueueWorker<T> extends BackgroundTask {
         if (unfinished > 0) {
             Threads.LOG.log(Level.WARNING, "The shutdown timeout of " + queue + " has elapsed. Interrupted handlers: " + unfinished + ".");
         }
-        if (!unsettled.awaitIdle(Clock.now() + INTERRUPT_TIMEOUT)) {
-            running.forEach(message -> Threads.POOL.execute(() -> returnUnfinished(message)));
-            unsettled.awaitIdle(Clock.now() + STOP_TIMEOUT);
-        }
+        // A handler that ignores its interrupt keeps its message, so that no other worker processes the message at the same time.
+        unsettled.awaitIdle(Clock.now() + STOP_TIMEOUT);
     }
 
-    /** The lease's listener interrupts the handler from another thread, which may not have run yet. The nack must not overtake it. */
-    private void returnUnfinished(Message<T> message) {
-        Interrupter interrupter = message.interrupter;
-        if (interrupter != null) {
-            interrupter.interrupt();
-        }
-        settle(message, null);
+    @Override
+    boolean ownsCurrentThread() {
+        return super.ownsCurrentThread() || running.stream().anyMatch(message -> message.thread == Thread.currentThread());
     }
 
     private void startHandler(Message<T> message) {
@@ -107,8 +99,9 @@ final class QueueWorker<T> extends BackgroundTask {
     private void process(Message<T> message) {
         Throwable failure = null;
         try {
+            message.thread = Thread.currentThread();
+            queue.client.leases.handled.put(message.leaseId(), message.lease);
             Interrupter interrupter = new Interrupter(message.lease);
-            message.interrupter = interrupter;
             try (interrupter) {
                 message.isStarted = !isStopping() && message.lease.isHeld();
                 if (message.isStarted) {
@@ -134,13 +127,11 @@ final class QueueWorker<T> extends BackgroundTask {
         }
     }
 
-    /** The handler's thread and a shutdown may both call this. Only the first call has an effect. */
     private void settle(Message<T> message, @Nullable Throwable failure) {
-        if (!running.remove(message)) {
-            return;
-        }
+        running.remove(message);
+        queue.client.leases.handled.remove(message.leaseId());
         try {
-            // The claim fails if the handler has settled the message itself.
+            // The claim fails if the handler has settled the message itself, for example in a transaction.
             if (message.lease.claimRelease()) {
                 sendResult(message, failure);
             } else if (failure != null) {

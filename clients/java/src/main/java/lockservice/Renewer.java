@@ -116,7 +116,7 @@ final class Renewer {
     }
 
     private void step() throws InterruptedException {
-        entries.keySet().removeIf(lease -> !lease.isHeld());
+        entries.keySet().removeIf(lease -> !lease.needsRenewal());
         if (entries.isEmpty()) {
             if (companion != null) {
                 companion.cancel(true);

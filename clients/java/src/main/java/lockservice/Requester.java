@@ -42,6 +42,12 @@ final class Requester {
     /** Measures the age of idempotency records. Tests replace it. */
     LongSupplier recordClock = Clock::now;
 
+    // Each kind of call has its own limiter, so that a burst of one kind does not delay the others. Background renewals and event streams
+    // have none.
+    private final Limiter calls = new Limiter();
+    private final Limiter waits = new Limiter();
+    private final Limiter holderCalls = new Limiter();
+
     private final AtomicLong nextOutageLog = new AtomicLong();
 
     Requester(Instances instances, Credentials credentials, long retryTimeout, boolean retryTooManyRequests) {
@@ -69,10 +75,22 @@ final class Requester {
 
     /** Sends a call until it succeeds, fails permanently, or both its wait and the retry timeout have elapsed. */
     Response await(Call call) throws InterruptedException {
-        long end = Clock.now() + call.wait;
-        for (long remaining = call.wait; ; remaining = Math.max(1, end - Clock.now())) {
+        return limiterOf(call).run(call.wait, Math.min(retryTimeout, call.retryLimit), (wait, timeout) -> runRounds(call, wait, timeout));
+    }
+
+    private Limiter limiterOf(Call call) {
+        if (call.isForHolder) {
+            return holderCalls;
+        }
+        return call.wait > 0 ? waits : calls;
+    }
+
+    private Response runRounds(Call call, long wait, long timeout) throws InterruptedException {
+        call.startedAt = Clock.now();
+        long end = call.startedAt + wait;
+        for (long remaining = wait; ; remaining = Math.max(1, end - Clock.now())) {
             try {
-                return new Round(this, call, remaining).run();
+                return new Round(this, call, remaining, timeout).run();
             } catch (LockServiceException e) {
                 // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
                 if (remaining <= Call.MAX_WAIT || !isWaitTimeout(e.problem) || Clock.now() >= end) {
@@ -88,7 +106,7 @@ final class Requester {
         String url = instances.select(call.route);
         Runnable done = instances.expectResponse(url, resendAt);
         try {
-            return new Round(this, call, 0).runOnce(url);
+            return new Round(this, call, 0, 0).runOnce(url);
         } finally {
             done.run();
         }

@@ -15,7 +15,7 @@ final class Round {
     private static final long FIRST_BACKOFF = MILLISECONDS.toNanos(50);
 
     /** The timeout of an attempt near the deadline. Aborting a write sooner would needlessly leave its outcome unknown. */
-    private static final long MIN_ATTEMPT_TIME = SECONDS.toNanos(1);
+    static final long MIN_ATTEMPT_TIME = SECONDS.toNanos(1);
 
     /**
      * Limits the retries of a write after an attempt with an unknown outcome. The service keeps an idempotency record for two minutes, and
@@ -23,7 +23,7 @@ final class Round {
      */
     private static final long MAX_UNKNOWN_TIME = SECONDS.toNanos(110);
 
-    /** Cleanups must still work after the client was closed. */
+    /** Cleanups and background renewals must still work after the client was closed. */
     private static final CloseSignal NEVER_CLOSED = new CloseSignal();
 
     private final Requester requester;
@@ -41,11 +41,11 @@ final class Round {
 
     private @Nullable LockServiceException lastFailure;
 
-    Round(Requester requester, Call call, long wait) {
+    Round(Requester requester, Call call, long wait, long retryTimeout) {
         this.requester = requester;
         this.call = call;
         this.wait = wait;
-        retryTimeout = Math.min(requester.retryTimeout, call.retryLimit);
+        this.retryTimeout = retryTimeout;
         closeSignal = call.isCleanup ? NEVER_CLOSED : requester.closeSignal;
         Call.Request serialized = call.toRequest(wait);
         request = call.needsKey ? serialized.with("Idempotency-Key", UUID.randomUUID().toString()) : serialized;
@@ -71,6 +71,7 @@ final class Round {
     }
 
     Response runOnce(String url) throws InterruptedException {
+        closeSignal = NEVER_CLOSED;
         return attempt(url, request, Exchange.MAX_SILENCE, Clock.FOREVER).orElseThrow();
     }
 
@@ -106,7 +107,9 @@ final class Round {
             }
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
             boolean wasCutShort = failure.getCause() instanceof HttpTimeoutException && timeout < Exchange.MAX_SILENCE;
-            lastFailure = wasCutShort && lastFailure != null ? lastFailure : failure;
+            // "Nothing was sent" must not replace the failure of an attempt that was sent.
+            boolean isMisleading = wasCutShort || (mayBeApplied && Exchange.isOutOfFiles(failure));
+            lastFailure = isMisleading && lastFailure != null ? lastFailure : failure;
             if (!failure.isTransient()) {
                 // The service checks credentials before it looks up the idempotency key, so this says nothing about earlier attempts.
                 boolean isRejectedEarly = failure.status() == 401 || failure.status() == 403;
@@ -125,7 +128,8 @@ final class Round {
             if (now + retryAfter >= deadline || requester.recordClock.getAsLong() + retryAfter > recordExpiry) {
                 break;
             }
-            if (wait > 0) {
+            // A resend can arrive before the service has noticed the end of the previous attempt, which is not an outage.
+            if (wait > 0 && !failure.code().equals(Problem.IN_PROGRESS)) {
                 requester.logOutage(call.path(), failure);
             }
             closeSignal.sleep(Math.min(deadline - now, Math.max(Clock.jitter(retryAfter, 0.25), Clock.jitter(backoff / 2, 1))));

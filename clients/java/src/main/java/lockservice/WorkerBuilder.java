@@ -53,7 +53,7 @@ public final class WorkerBuilder<T> {
 
     /**
      * Sets how long running handlers may continue once the worker is stopped. The default is 20 s. After that they are interrupted, and
-     * their messages are returned to the queue within 3 s.
+     * closing the worker waits 5 s more. A message is returned to the queue only when its handler has ended.
      */
     public WorkerBuilder<T> shutdownTimeout(Duration timeout) {
         shutdownTimeout = Objects.requireNonNull(timeout, "timeout");

@@ -87,13 +87,14 @@ class DocumentationTest extends TestService {
             CompletableFuture.runAsync(other::close); // As a shutdown hook does.
             returnWhenInterrupted.run(lease);
         }));
-        assertEquals(List.of(), client.counters("report:"));
+        assertEquals(List.of(0L), client.counters("report:").stream().map(Counter.State::value).distinct().toList());
 
         List<Lease> runs = new ArrayList<>();
         runOnce(client, runs::add);
         assertEquals(1, runs.size());
         runOnce(client, runs::add);
-        assertEquals(client.counters("report:").size(), runs.size()); // There are two periods if midnight has passed.
+        // There are two periods if midnight has passed.
+        assertEquals(client.counters("report:").stream().filter(period -> period.value() > 0).count(), runs.size());
     }
 
     @Test

@@ -17,10 +17,12 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -29,6 +31,10 @@ public final class Driver {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Map<String, Lease> leases = new HashMap<>();
+
+    /** For each step "start", lets the work return and waits for its wrapper. */
+    private final Map<String, Callable<?>> finishers = new HashMap<>();
+
     private LockServiceClient client;
 
     private Driver() {}
@@ -92,6 +98,8 @@ public final class Driver {
             case "campaign" -> {
                 return keep(name, client.election(name).withTtl(ttl).campaign(wait));
             }
+            case "start" -> start(name, step.get("under").asText(), ttl);
+            case "finish" -> finishers.get(name).call();
             case "lease" -> {
                 Lease lease = leases.get(name);
                 boolean isLost = lease.state.status() == LeaseState.Status.LOST;
@@ -159,6 +167,36 @@ public final class Driver {
             builder.retryTimeout(millis(step, "retryTimeoutMs"));
         }
         client = builder.build();
+    }
+
+    private void start(String name, String under, Duration ttl) throws Exception {
+        CompletableFuture<Thread> started = new CompletableFuture<>();
+        CompletableFuture<Void> finish = new CompletableFuture<>();
+        Lease.Task<Exception> work = lease -> {
+            started.complete(Thread.currentThread());
+            try {
+                new CountDownLatch(1).await();
+            } finally {
+                finish.join();
+            }
+        };
+        if (under.equals("campaign")) {
+            client.election(name).withTtl(ttl).withShutdownTimeout(Duration.ZERO).runWhileLeader(work);
+        } else {
+            Acquirable<?> resource = under.equals("lock") ? client.lock(name) : client.semaphore(name);
+            Lease lease = resource.withTtl(ttl).acquire();
+            Callable<Void> wrapper = () -> {
+                lease.run(work);
+                return null;
+            };
+            Threads.daemon(name, new FutureTask<>(wrapper)).start();
+        }
+        Thread thread = started.get();
+        finishers.put(name, () -> {
+            finish.complete(null);
+            thread.join();
+            return null;
+        });
     }
 
     private Object keep(String name, Lease lease) {

@@ -10,7 +10,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -26,9 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The failover rules that the conformance suite cannot check from outside the client's process. */
 class FailoverTest extends TestService {
-    @TempDir
-    Path directory;
-
     @Test
     void longWaitIsResentToTheSameInstanceWithTheSameKey() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
@@ -53,6 +49,28 @@ class FailoverTest extends TestService {
             assertEquals(sent.get(0).path(), sent.get(1).path());
             assertEquals(sent.get(0).header("Idempotency-Key"), sent.get(1).header("Idempotency-Key"));
         }
+    }
+
+    @Test
+    void resendThatOvertakesTheEndOfItsPreviousAttemptLogsNothing() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        Reply inProgress = Reply.problem(409, Problem.IN_PROGRESS);
+        try (FakeService service = new FakeService(request -> attempts.incrementAndGet() == 1 ? inProgress : Reply.grant(600_000));
+                LockServiceClient waiter = service.client().build();
+                Warnings warnings = new Warnings(name)) {
+            waiter.lock(name).acquire();
+
+            assertEquals(List.of(), warnings.messages);
+        }
+    }
+
+    @Test
+    void urlsCanBeACommaSeparatedList() {
+        Instances instances = new Instances(List.of("http://a:1, http://b:2/ ,"));
+
+        instances.fail("http://a:1");
+
+        assertEquals("http://b:2", instances.select("/v1/status"));
     }
 
     @Test
@@ -123,7 +141,7 @@ class FailoverTest extends TestService {
     }
 
     @Test
-    void secondAddressOfAHostNameIsUsedIfTheFirstRefuses() throws Exception {
+    void secondAddressOfAHostNameIsUsedIfTheFirstRefuses(@TempDir Path directory) throws Exception {
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.2 localhost\n127.0.0.1 localhost\n");
         String url = "http://localhost:" + URI.create(System.getenv().getOrDefault("LOCKSERVICE_URL", "http://localhost:8080")).getPort();
 
@@ -154,19 +172,6 @@ class FailoverTest extends TestService {
                 LockServiceClient caller = service.client().retryTimeout(LONG).build()) {
             caller.requester.recordClock = elapsed::get;
             call.accept(caller);
-        }
-    }
-
-    private void runJava(String... arguments) throws Exception {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
-        command.addAll(List.of(arguments));
-        Path output = directory.resolve("output");
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
-        try {
-            assertEquals(0, process.waitFor(), Files.readString(output));
-        } finally {
-            process.destroyForcibly();
         }
     }
 

@@ -167,6 +167,18 @@ class LockTest extends TestService {
     }
 
     @Test
+    void closingTheClientKeepsAFencedLockUntilItIsUnlocked() {
+        FencedLock lock = client.lock(name).withTtl(LONG).asLock();
+        lock.lock();
+
+        client.close();
+        assertTrue(isLocked());
+
+        assertThrows(ClientClosedException.class, lock::unlock);
+        assertFalse(isLocked());
+    }
+
+    @Test
     void listShowsTheModeOfAHeldLock() throws Exception {
         client.lock(name).withMode(LockMode.SHARED).acquire();
 

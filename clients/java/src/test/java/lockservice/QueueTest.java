@@ -1,7 +1,6 @@
 package lockservice;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,7 +14,6 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
@@ -141,7 +139,7 @@ class QueueTest extends TestService {
     }
 
     @Test
-    void shutdownTimeoutReturnsTheMessagesOfHandlersThatSwallowOrIgnoreTheInterrupt() throws Exception {
+    void afterTheShutdownTimeoutEachMessageIsReturnedWhenItsHandlerEnds() throws Exception {
         Semaphore never = new Semaphore(0);
         CountDownLatch interrupted = new CountDownLatch(1);
         queue.enqueueAll(List.of(new Mail("swallows"), new Mail("ignores")));
@@ -161,31 +159,35 @@ class QueueTest extends TestService {
         worker.close();
 
         interrupted.await();
-        assertEquals(2, queue.get().ready());
+        eventually(() -> queue.get().ready() > 0);
+        assertEquals(1, queue.get().leased());
         never.release();
+        eventually(() -> queue.get().ready() == 2);
     }
 
     @Test
-    void shutdownTimeoutInterruptsTheHandlerBeforeTheNackEvenIfTheListenersThreadStalls() throws Exception {
-        CountDownLatch started = new CountDownLatch(1);
-        CountDownLatch interrupted = new CountDownLatch(1);
-        Field listeners = LeaseState.class.getDeclaredField("listeners");
-        listeners.setAccessible(true);
+    void handlerThatClosesTheClientDoesNotWaitForItself() throws Exception {
+        queue.enqueue(new Mail("ann"));
+
+        queue.worker(message -> client.close()).shutdownTimeout(Duration.ofMinutes(1)).start().join();
+
+        assertTrue(isEmpty());
+    }
+
+    @Test
+    void ackInATransactionCausesNoWarning() throws Exception {
         queue.enqueue(new Mail("ann"));
         MessageHandler<Mail> handler = message -> {
-            // A removed listener stands for a listener whose thread is never scheduled.
-            ((List<?>) listeners.get(message.lease)).clear();
-            started.countDown();
-            assertThrows(InterruptedException.class, TestService::block);
-            interrupted.countDown();
+            Object ack = Map.of("ack", Map.of("queue", name, "leaseIds", List.of(message.leaseId())));
+            client.transact(List.of(), List.of(ack), List.of());
         };
-        BackgroundTask worker = queue.worker(handler).lease(LONG).shutdownTimeout(Duration.ZERO).start();
-        started.await();
+        try (Warnings warnings = new Warnings(" of " + queue)) {
+            BackgroundTask worker = queue.worker(handler).lease(LONG).start();
+            eventually(this::isEmpty);
+            worker.close();
 
-        worker.close();
-
-        eventually(() -> queue.get().ready() == 1);
-        assertTrue(interrupted.await(30, SECONDS), "The message was returned, but its handler was not interrupted.");
+            assertEquals(List.of(), warnings.messages);
+        }
     }
 
     @Test

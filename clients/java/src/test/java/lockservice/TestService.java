@@ -1,8 +1,12 @@
 package lockservice;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -49,6 +53,21 @@ abstract class TestService {
         thread.setDaemon(true);
         thread.start();
         return new Background<>(thread, result);
+    }
+
+    /** Runs another JVM with a shell's usual limit of 1,024 open files, and expects it to succeed. */
+    static void runJava(String... arguments) throws Exception {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 1024 && exec \"$@\"", "sh"));
+        command.addAll(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try {
+            Future<String> output = inThread(() -> String.join("\n", process.inputReader().lines().toList())).result();
+            assertEquals(0, process.waitFor(), output.get());
+        } finally {
+            process.destroyForcibly();
+        }
     }
 
     void awaitWaiters(int count) throws InterruptedException {

@@ -1,0 +1,139 @@
+package lockservice;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import lockservice.FakeService.Reply;
+import org.junit.jupiter.api.Test;
+
+class LimiterTest extends TestService {
+    @Test
+    void queuedCallsCanBeInterruptedAndClosedAndDoNotBlockAHolder() throws Exception {
+        FakeService.Script script = request -> {
+            if (request.path().endsWith("/slow/increment")) {
+                block();
+            }
+            return request.path().endsWith("/renew") ? Reply.renewed(600_000) : Reply.grant(600_000);
+        };
+        try (FakeService service = new FakeService(script)) {
+            List<Background<Long>> queued;
+            try (LockServiceClient busy = service.client().retryTimeout(LONG).build()) {
+                burst(64, busy.counter("slow")::increment);
+                eventually(() -> service.requests.stream().map(request -> request.header("Idempotency-Key")).distinct().count() == 64);
+                queued = burst(2, busy.counter("queued")::increment);
+
+                busy.lock(name).run(Lease::renew);
+                queued.get(0).thread().interrupt();
+                assertInstanceOf(InterruptedException.class, queued.get(0).failure().getCause());
+            }
+            assertInstanceOf(ClientClosedException.class, queued.get(1).failure());
+            assertEquals(List.of(), service.requestsTo("/queued/increment"));
+        }
+    }
+
+    @Test
+    void queueOutlastsTheRetryTimeoutOnlyWhileTheServiceResponds() throws Exception {
+        Limiter limiter = new Limiter();
+        Limiter.Sender slow = (wait, retryTimeout) -> {
+            Thread.sleep(1100);
+            return Response.ofEndedLease(0);
+        };
+        for (Background<Response> call : burst(100, () -> limiter.run(0, 0, slow))) {
+            call.result().get();
+        }
+
+        AtomicInteger sent = new AtomicInteger();
+        List<Background<Response>> calls = burst(200, () -> limiter.run(0, 0, (wait, retryTimeout) -> {
+            sent.incrementAndGet();
+            slow.send(wait, retryTimeout);
+            throw Problem.local(Problem.UNREACHABLE, "Timed out.").toException(null);
+        }));
+
+        calls.forEach(call -> assertInstanceOf(UnavailableException.class, call.failure()));
+        assertTrue(sent.get() < calls.size(), "Every queued call waited for its own failure.");
+    }
+
+    @Test
+    void burstLeavesFilesForTheApplicationAndKeepsAHeldLock() throws Exception {
+        runJava(Burst.class.getName(), name);
+    }
+
+    @Test
+    void errorSaysThatNoFileIsLeftAndNothingWasSent() throws Exception {
+        runJava(NoFiles.class.getName(), name);
+    }
+
+    private static <T> List<Background<T>> burst(int count, Callable<T> call) {
+        CountDownLatch start = new CountDownLatch(1);
+        Callable<T> together = () -> {
+            start.await();
+            return call.call();
+        };
+        List<Background<T>> calls = Stream.generate(() -> inThread(together)).limit(count).toList();
+        start.countDown();
+        return calls;
+    }
+
+    static final class Burst {
+        public static void main(String[] arguments) throws Exception {
+            LockServiceClient client = LockServiceClient.builder().retryTimeout(LONG).build();
+            DistributedLock lock = client.lock(arguments[0]);
+            DistributedQueue<String> queue = client.queue(arguments[0], String.class);
+            AtomicInteger next = new AtomicInteger();
+            Callable<Void> anyCall = () -> {
+                switch (next.incrementAndGet() % 8) {
+                    case 0 -> assertTrue(client.lock("java-" + UUID.randomUUID()).tryRun(Lease::check));
+                    case 1 -> {
+                        queue.enqueue("x");
+                        queue.dequeue(1, LONG, LONG).get(0).ack();
+                    }
+                    case 2 -> lock.get();
+                    default -> client.counter(arguments[0]).increment();
+                }
+                return null;
+            };
+            lock.run(lease -> {
+                for (Background<Void> call : burst(1500, anyCall)) {
+                    call.result().get();
+                    new FileInputStream("/dev/null").close();
+                }
+                lease.renew();
+            });
+        }
+    }
+
+    static final class NoFiles {
+        public static void main(String[] arguments) throws Exception {
+            // Loading a class from a directory needs a file too, so a failing call loads the classes first.
+            Counter unreachable = LockServiceClient.builder().urls("http://127.0.0.1:1").retryTimeout(Duration.ZERO).build().counter("a");
+            assertThrows(UnavailableException.class, () -> unreachable.remove(null));
+            Counter counter = LockServiceClient.builder().retryTimeout(Duration.ofSeconds(6)).build().counter(arguments[0]);
+            List<FileInputStream> files = new ArrayList<>();
+            assertThrows(IOException.class, () -> {
+                while (true) {
+                    files.add(new FileInputStream("/dev/null"));
+                }
+            });
+
+            String message = assertThrows(UnavailableException.class, () -> counter.remove(null)).getMessage();
+            assertTrue(message.contains("too many open files, so nothing was sent"), message);
+
+            for (FileInputStream file : files) {
+                file.close();
+            }
+            assertEquals(1, counter.increment());
+        }
+    }
+}
