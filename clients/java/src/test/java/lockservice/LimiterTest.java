@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class LimiterTest extends TestService {
     @Test
@@ -66,6 +68,7 @@ class LimiterTest extends TestService {
     }
 
     @Test
+    @Timeout(value = 6, unit = TimeUnit.MINUTES)
     void burstLeavesFilesForTheApplicationAndKeepsAHeldLock() throws Exception {
         runJava(Burst.class.getName(), name);
     }

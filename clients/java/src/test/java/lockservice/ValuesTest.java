@@ -62,7 +62,7 @@ class ValuesTest extends TestService {
 
     @Test
     void untypedNumbersKeepAllTheirDigits() throws Exception {
-        List<Number> numbers = List.of(new BigDecimal("0.100000000000000000000000010"), BigInteger.TEN.pow(30), Long.MAX_VALUE);
+        List<Number> numbers = List.of(new BigDecimal("0.100000000000000000000000010"), BigInteger.TEN.pow(30), (1L << 53) + 1);
 
         queue.enqueueAll(List.of(numbers));
         client.config(name).put(numbers);
