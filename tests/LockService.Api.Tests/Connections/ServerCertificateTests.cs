@@ -58,10 +58,14 @@ public sealed class ServerCertificateTests : IDisposable
     {
         (_, string common) = Replace();
 
-        // Kestrel's endpoints replace --urls, so the shell repeats the address in $2 as an endpoint.
+        // Kestrel's endpoints replace --urls, so the shell repeats that address as an endpoint.
+        const string Wrapper = """
+            for word; do case $word in http://*) url=$word ;; esac; done
+            exec "$0" "$@" --Kestrel:Endpoints:Plain:Url "$url"
+            """;
         await using ServiceProcess service = await ServiceProcess.StartPatientAsync(
             "",
-            ["env", "-C", _directory.FullName, "sh", "-c", """exec "$0" "$@" --Kestrel:Endpoints:Plain:Url "$2" """],
+            ["env", "-C", _directory.FullName, "sh", "-c", Wrapper],
             [
                 "--LockService:Store=memory",
                 $"--Kestrel:Endpoints:Secure:Url={_common}",
