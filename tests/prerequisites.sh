@@ -45,6 +45,7 @@ openssl                  openssl
 curl                     curl
 jq                       jq
 perl                     perl
+procps                   pgrep
 shellcheck               shellcheck'
 
 long_packages='

@@ -20,7 +20,7 @@ Usage: tests/run.sh              the integration tier (Category=Integration)
                                  replays one simulated history and writes its trace to a file
 
 --controls also runs builds of the service with one safety check removed, each of which must be caught.
-The tests start the native executable, which is built first, or the executable in LOCKSERVICE_TEST_SERVICE.
+The tests start the native executables, which are built first, or those in LOCKSERVICE_TEST_SERVICE and LOCKSERVICE_LOCKCTL.
 END
   exit 2
 }
@@ -140,9 +140,10 @@ if [[ $mode == simulate ]]; then
   fi
 fi
 
-if [[ $mode != simulate && -z ${LOCKSERVICE_TEST_SERVICE:-} ]]; then
+if [[ $mode != simulate && (-z ${LOCKSERVICE_TEST_SERVICE:-} || -z ${LOCKSERVICE_LOCKCTL:-}) ]]; then
   tests/build-native.sh || exit
-  export LOCKSERVICE_TEST_SERVICE=$PWD/artifacts/native/lockservice
+  export LOCKSERVICE_TEST_SERVICE=${LOCKSERVICE_TEST_SERVICE:-$PWD/artifacts/native/lockservice}
+  export LOCKSERVICE_LOCKCTL=${LOCKSERVICE_LOCKCTL:-$PWD/artifacts/native/lockctl}
 fi
 
 for tool in helm actionlint; do

@@ -51,9 +51,15 @@ internal static class Program
 
     private static async Task<int> Main(string[] arguments)
     {
+        if (!OperatingSystem.IsWindows())
+        {
+            Inherited.ReserveClosedStreams();
+            Inherited.Capture();
+        }
+
         if (arguments is [Guardian.Command, .. var job])
         {
-            return OperatingSystem.IsWindows() ? WindowsJob.RunGuardian(job[0], job[1..]) : Guardian.Run(bool.Parse(job[0]), job[1..]);
+            return OperatingSystem.IsWindows() ? WindowsJob.RunGuardian(job[0], job[1..]) : Guardian.Run(job);
         }
 
         if (OperatingSystem.IsWindows())
@@ -82,7 +88,9 @@ internal static class Program
         {
             // Commands handle signals themselves, because a job may need any amount of time to shut down.
             var settings = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
-            return await parsed.InvokeAsync(settings);
+            int exitCode = await parsed.InvokeAsync(settings);
+            Signals.RaiseIfReceived(exitCode);
+            return exitCode;
         }
         catch (LockServiceException e)
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using LockService.Testing;
 using Xunit;
@@ -29,13 +28,12 @@ public sealed partial class DocumentTests : IAsyncLifetime
                 .Select(line => $"cat <<'END'\n{line}\nEND\n{line[2..]}\n")
         );
 
-        var start = new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true };
-        start.Environment["LOCKSERVICE_URL"] = _service.Address.ToString();
-        start.Environment["PATH"] = $"{Path.GetDirectoryName(Lockctl.Path)}:{start.Environment["PATH"]}";
-        start.Environment["TZ"] = Lockctl.TimeZones.Today;
-        using Process bash = Process.Start(start)!;
-        string printed = await bash.StandardOutput.ReadToEndAsync();
-        await bash.WaitForExitAsync();
+        string path = $"{Path.GetDirectoryName(Lockctl.Path)}:{Environment.GetEnvironmentVariable("PATH")}";
+        await using var bash = Lockctl.StartCommand(
+            _service.Address,
+            [$"PATH={path}", $"TZ={Lockctl.TimeZones.Today}", "bash", "-c", script]
+        );
+        string printed = await bash.Output;
 
         Assert.NotEmpty(script);
         Assert.Equal(Normalize(shown), Normalize(printed));

@@ -3,11 +3,17 @@ using System.Diagnostics;
 namespace LockService.Testing;
 
 /// <summary>
-/// Runs <c>lockctl</c> as a child process. <c>LOCKSERVICE_LOCKCTL</c> selects another executable than the one built with the tests, such as
-/// the native binary.
+/// Runs <c>lockctl</c> as an <see cref="OrdinaryUser"/>. <c>LOCKSERVICE_LOCKCTL</c> selects another executable than the one built with the
+/// tests; <c>tests/run.sh</c> sets it to the native one.
 /// </summary>
 public sealed class Lockctl : IAsyncDisposable
 {
+    /// <summary>
+    /// A job shares its caller's process group, so without a new session its <c>kill 0</c> would end the tests. It also inherits ignored
+    /// signals, and the test process ignores SIGPIPE.
+    /// </summary>
+    private static readonly string[] s_isolation = OperatingSystem.IsLinux() ? ["setsid", "env", "--default-signal"] : [];
+
     private readonly Process _process;
 
     private Lockctl(Process process)
@@ -22,6 +28,12 @@ public sealed class Lockctl : IAsyncDisposable
         Environment.GetEnvironmentVariable("LOCKSERVICE_LOCKCTL") is { Length: > 0 } path
             ? path
             : System.IO.Path.Combine(AppContext.BaseDirectory, "lockctl");
+
+    /// <summary>Whether the executable is the native build.</summary>
+    public static bool IsNative => !File.Exists($"{Path}.dll");
+
+    /// <summary>A shell command that puts a working copy of the executable into the current directory.</summary>
+    public static string CopyCommand => IsNative ? $"cp '{Path}' lockctl" : $"cp '{Path}' lockctl; ln -s '{Path}.dll' .";
 
     /// <summary>Values of <c>TZ</c> for tests of daily jobs: two time zones that are a day apart, and at least an hour before midnight.</summary>
     public static (string Today, string Tomorrow) TimeZones =>
@@ -49,7 +61,8 @@ public sealed class Lockctl : IAsyncDisposable
     /// <summary>Starts another build of <c>lockctl</c>, with a command as for <see cref="ChildProcess.StartInfo"/>.</summary>
     public static Lockctl StartCommand(Uri service, IEnumerable<string> command)
     {
-        ProcessStartInfo start = ChildProcess.StartInfo([$"LOCKSERVICE_URL={service}", .. command]);
+        // The variables are arguments of env, so that LD_PRELOAD does not affect the programs before it.
+        ProcessStartInfo start = ChildProcess.StartInfo([.. OrdinaryUser.Prefix, .. s_isolation, $"LOCKSERVICE_URL={service}", .. command]);
         start.RedirectStandardInput = true;
         Process process = Process.Start(start)!;
         process.StandardInput.Close();

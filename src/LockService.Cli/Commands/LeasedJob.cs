@@ -61,10 +61,10 @@ internal static class LeasedJob
             Environment = environment,
             FailsIfSignalled = period is not null,
         };
-        int exitCode = await job.RunAsync(signals);
+        (JobState state, int exitCode) = await job.RunAsync(signals);
         if (exitCode == ExitCodes.Lost && !held.IsHeld)
         {
-            ErrorOutput.Write($"lost the lease on {name}, so the command was stopped.");
+            ErrorOutput.Write($"lost the lease on {name}, {Job.DescribeStop(state)}");
         }
 
         return exitCode;

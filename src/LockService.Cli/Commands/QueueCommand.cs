@@ -17,9 +17,6 @@ internal static class QueueCommand
     /// <summary>OpenTelemetry's environment variable for the trace context of a process.</summary>
     private const string TraceVariable = "TRACEPARENT";
 
-    /// <summary>Without a delay, a command that keeps releasing its message would run in a busy loop.</summary>
-    private static readonly TimeSpan s_releaseDelay = TimeSpan.FromSeconds(1);
-
     private static readonly Argument<string> s_queue = CommonOptions.Name("queue");
     private static readonly Argument<string> s_leaseId = new("lease-id") { Description = "The lease id that 'queue dequeue' printed." };
 
@@ -207,7 +204,7 @@ internal static class QueueCommand
         var command = new CliCommand(
             "consume",
             "Run a command for each message. The command reads the body from standard input. Exit code 0 acknowledges the message, 65 "
-                + "makes it a dead letter, 75 postpones it without counting the delivery, and any other counts as a failure. "
+                + "makes it a dead letter, and any other counts as a failure. "
                 + "On SIGINT or SIGTERM, lockctl stops dequeuing and waits for the running commands.",
             "lockctl queue consume emails --concurrency 4 -- ./send.sh"
         )
@@ -221,27 +218,51 @@ internal static class QueueCommand
         };
         return command.Writes(async context =>
         {
+            if (context.Get(concurrency) > Job.MaxConcurrency)
+            {
+                ErrorOutput.Write($"lowering --concurrency to {Job.MaxConcurrency}, to fit the hard limit on open files (ulimit -Hn).");
+            }
+
             var options = new ConsumerOptions
             {
-                Concurrency = context.Get(concurrency),
+                Concurrency = Math.Min(context.Get(concurrency), Job.MaxConcurrency),
                 Lease = context.Get(CommonOptions.Ttl).Time,
                 RetryDelay = context.Get(s_retryDelay).IfGiven,
                 ShutdownTimeout = context.Get(shutdownTimeout).Time,
             };
-            using var signals = new Signals();
-            await context.Client.Queues.ConsumeWithLeasesAsync(
-                context.Get(s_queue),
-                (message, lease) => RunJobAsync(context, message, lease),
-                options,
-                signals.Stop
-            );
-            return signals.ExitCode;
+            return await ConsumeAsync(context, options);
         });
     }
 
-    private static async Task RunJobAsync(CommandContext context, MessageReply message, Lease lease)
+    private static async Task<int> ConsumeAsync(CommandContext context, ConsumerOptions options)
     {
-        var job = new Job(context.Get(CommonOptions.Job), lease, context.Get(CommonOptions.Ttl).Time)
+        using var signals = new Signals();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(signals.Stop);
+        int? startFailure = null;
+        await context.Client.Queues.ConsumeWithLeasesAsync(context.Get(s_queue), HandleAsync, options, stop.Token);
+        return startFailure ?? signals.ExitCode;
+
+        async Task HandleAsync(MessageReply message, Lease lease)
+        {
+            (JobState state, int exitCode) = await CreateJob(context, message, lease).RunAsync(signals: null);
+            if (state == JobState.FailedToStart)
+            {
+                // The fault lies with this machine, which would otherwise fail every message in the queue.
+                startFailure = exitCode;
+                await stop.CancelAsync();
+                throw new ReleaseMessageException(TimeSpan.Zero, "The consumer could not start its command.");
+            }
+
+            if (exitCode != 0)
+            {
+                string reason = $"The command exited with code {exitCode}.";
+                throw exitCode == ExitCodes.BadMessage ? new RejectMessageException(reason) : new InvalidOperationException(reason);
+            }
+        }
+    }
+
+    private static Job CreateJob(CommandContext context, MessageReply message, Lease lease) =>
+        new(context.Get(CommonOptions.Job), lease, context.Get(CommonOptions.Ttl).Time)
         {
             Input = message.Body.Utf8,
             FailsIfSignalled = true,
@@ -254,18 +275,6 @@ internal static class QueueCommand
                 [TraceVariable] = message.Traceparent ?? "",
             },
         };
-        int exitCode = await job.RunAsync(signals: null);
-        if (exitCode != 0)
-        {
-            string reason = $"The command exited with code {exitCode}.";
-            throw exitCode switch
-            {
-                ExitCodes.BadMessage => new RejectMessageException(reason),
-                ExitCodes.TryAgain => new ReleaseMessageException(context.Get(s_retryDelay).IfGiven ?? s_releaseDelay, reason),
-                _ => new InvalidOperationException(reason),
-            };
-        }
-    }
 
     /// <summary>Acknowledges or returns one message. There may be no response body, because a retry can find the lease already ended.</summary>
     private static async Task SettleAsync<TRequest>(CommandContext context, string action, TRequest request) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using LockService.Cli.Output;
 
@@ -10,94 +11,82 @@ namespace LockService.Cli.Jobs;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item><c>lockctl</c> starts the guardian as the leader of a new process group, and keeps sending it the job's deadline over a pipe.</item>
-/// <item>The job and its children belong to that group. On Linux the guardian is also a subreaper, so a process that leaves the group
-/// remains its descendant. macOS has no equivalent: such a process escapes.</item>
-/// <item>At the deadline, or when the pipe closes because <c>lockctl</c> has died, the job gets SIGTERM and later SIGKILL.</item>
-/// <item>When the job's main process exits, its remaining children are killed, because they would keep running without the lock.</item>
+/// <item><c>lockctl</c> keeps sending the job's deadline over a socket, and the guardian sends each <see cref="GuardianReport"/> back.</item>
+/// <item>The job inherits the guardian's process group. If that is the caller's group (see <see cref="PosixJob"/>), the guardian then
+/// leaves it, and from then on forwards the signals that it receives.</item>
+/// <item>The job consists of all the guardian's descendants. On Linux the guardian is a subreaper, so it adopts orphans. macOS has no
+/// equivalent, so the job is the process group there, and a process that leaves the group escapes.</item>
+/// <item>The job gets SIGTERM and later SIGKILL: at the deadline, when the socket closes because <c>lockctl</c> has died, or when
+/// processes outlast the main process by <see cref="LeftoverSeconds"/>.</item>
 /// </list>
+/// The guardian uses one thread. It prints only when it has nothing left to kill, because a full pipe or Ctrl-S blocks the write.
 /// </remarks>
-internal static unsafe class Guardian
+internal sealed unsafe class Guardian
 {
     /// <summary>The hidden first argument that makes <c>lockctl</c> run as a guardian.</summary>
     internal const string Command = "guard-job";
 
     /// <summary>The process name. It differs from <c>lockctl</c>, so that killing lockctl by name leaves the guardian alive.</summary>
-    internal const string Name = "job-guardian";
+    private const string Name = "job-guardian";
 
-    /// <summary>The file descriptor from which the guardian reads deadlines.</summary>
-    internal const int DeadlineDescriptor = 3;
+    /// <summary>How long the job's other processes may continue after its main process has exited.</summary>
+    private const int LeftoverSeconds = 10;
 
-    private const int NameProcess = 15;
-    private const int AdoptOrphans = 36;
-    private const int NoSuchFile = 2;
+    private static readonly TimeSpan s_killAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// The longest single wait. Poll timeouts do not count time that the machine spends asleep, so the clock is re-read often.
-    /// </summary>
-    private static readonly long s_maxPollNanoseconds = 200_000_000;
+    private readonly int _channel;
+    private readonly int _group = Posix.OwnGroup();
+    private readonly int _session = Posix.SessionOf(0);
+    private readonly SignalInbox _inbox = new(BlockedSignals);
 
-    /// <summary>False on macOS, where only the process group is killed. The variable selects that behaviour on Linux, to test it.</summary>
-    private static readonly bool s_tracksDescendants =
-        OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("LOCKCTL_PROCESS_GROUP_ONLY") != "1";
+    /// <summary>The names of the processes that the guardian has sent SIGTERM or SIGKILL.</summary>
+    private readonly SortedSet<string> _stopped = new(StringComparer.Ordinal);
 
-    private static volatile bool s_isOverdue;
-    private static volatile bool s_hasJobEnded;
-    private static bool s_isOrphaned;
+    private JobDeadline _leaseDeadline;
+    private JobDeadline _leftoverDeadline = new(long.MaxValue, long.MaxValue);
+    private bool _isOrphaned;
+    private int _main;
+    private int? _exitCode;
+    private int _terminationSignal;
 
-    internal static int Run(bool failsIfSignalled, string[] command)
+    private Guardian(int channel) => _channel = channel;
+
+    /// <summary>The signals that must be blocked when the guardian starts, so that it can take them from its <see cref="SignalInbox"/>.</summary>
+    internal static SignalSet BlockedSignals =>
+        SignalSet.Of([.. Signals.Forwarded, Posix.Child, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput]);
+
+    private bool SharesGroup => _group != Environment.ProcessId;
+
+    /// <summary>Builds the argv of a guardian that communicates over the given socket.</summary>
+    internal static IEnumerable<byte[]> CommandLine(int channel, IEnumerable<byte[]> command) =>
+        [.. Posix.Encode(Name, Command, $"{channel}", $"{Inherited.OpenFileLimit}", $"{Inherited.BlockedSignals.Bits}"), .. command];
+
+    /// <summary>The guardian's entry point.</summary>
+    /// <param name="arguments">The words of <see cref="CommandLine"/> that follow <see cref="Command"/>.</param>
+    /// <returns>The job's exit code, or one of <see cref="ExitCodes"/>.</returns>
+    internal static int Run(string[] arguments)
     {
-        Posix.Ignore(Posix.Pipe, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput);
-        Posix.ExpectChildren();
-        if (s_tracksDescendants)
+        int channel = int.Parse(arguments[0], CultureInfo.InvariantCulture);
+        ulong openFileLimit = ulong.Parse(arguments[1], CultureInfo.InvariantCulture);
+        var blocked = new SignalSet(ulong.Parse(arguments[2], CultureInfo.InvariantCulture));
+        Posix.CloseOnExec(channel);
+        Posix.OpenFiles = Posix.OpenFiles with { Soft = openFileLimit };
+        if (OperatingSystem.IsLinux())
         {
-            Posix.Control(AdoptOrphans, 1);
-            fixed (byte* name = "job-guardian\0"u8)
-            {
-                Posix.Control(NameProcess, (nuint)name);
-            }
+            Posix.AdoptOrphans();
+            Posix.Rename(Name);
         }
 
-        JobDeadline deadline = default;
-        while (deadline == default)
-        {
-            deadline = ReadLatestDeadline(deadline, Timeout.Infinite);
-        }
-
-        if (deadline.TerminateAt <= JobDeadline.Now)
-        {
-            return ExitCodes.Lost;
-        }
-
-        if (ExitCodeOfSignal() is { } cancelled)
-        {
-            return cancelled;
-        }
-
-        int job = Posix.Spawn(command[0], command, PosixJob.OwnEnvironment, ownGroup: false, blocked: []);
-        if (job < 0)
-        {
-            ErrorOutput.Write($"{command[0]}: {Reason(command[0], -job)}");
-            return job == -NoSuchFile ? ExitCodes.ProgramNotFound : ExitCodes.NotExecutable;
-        }
-
-        new Thread(() => WatchOrDie(deadline)) { IsBackground = true }.Start();
-        int exitCode = WaitFor(job);
-        int? signalled = failsIfSignalled ? ExitCodeOfSignal() : null;
-        return s_isOverdue ? ExitCodes.Lost : signalled ?? exitCode;
+        var guardian = new Guardian(channel);
+        JobResult result = guardian.Start(arguments[3..], blocked) ?? guardian.Supervise();
+        guardian.Report(result);
+        return result.ExitCode;
     }
-
-    /// <summary>
-    /// Returns 128 plus the number of a termination signal that the process group has received, if any. <c>lockctl</c> cannot know this,
-    /// because Ctrl-C bypasses it. The guardian is started with these signals blocked, so they stay pending. A handler would run on
-    /// another thread, and race with the exit of the job.
-    /// </summary>
-    private static int? ExitCodeOfSignal() => ExitCodes.Signal + Signals.Numbers.Where(Posix.IsPending).Max(signal => (int?)signal);
 
     /// <summary>Explains why a program cannot be started, in the wording of a shell.</summary>
     private static string Reason(string program, int error)
     {
-        if (error != NoSuchFile)
+        if (error != Posix.NoSuchFile)
         {
             return Marshal.GetPInvokeErrorMessage(error);
         }
@@ -110,171 +99,237 @@ internal static unsafe class Guardian
         return program.Contains('/', StringComparison.Ordinal) ? "no such file" : "command not found";
     }
 
-    /// <summary>Reaps children until none is left, and returns the job's exit code.</summary>
-    private static int WaitFor(int job)
+    /// <returns>Null if the job is running.</returns>
+    private JobResult? Start(string[] command, SignalSet blocked)
     {
-        int exitCode = 0;
-        while (Posix.Wait(-1, out ProcessEnd end) is > 0 and var child)
+        do
         {
-            if (end.IsStoppedAtTerminal)
-            {
-                // Undo Ctrl-Z. The shell cannot resume this job, and it would hold the lock indefinitely.
-                Posix.Signal(child, Posix.Continue);
-            }
-            else if (!end.IsStopped)
-            {
-                if (child == job)
-                {
-                    exitCode = end.ExitCode;
-                    s_hasJobEnded = true;
-                }
+            Wait(until: long.MaxValue);
+            TakeSignals();
+        } while (_leaseDeadline == default);
 
-                if (s_hasJobEnded)
-                {
-                    KillDescendants();
-                }
-            }
+        if (_leaseDeadline.TerminateAt <= JobDeadline.Now)
+        {
+            return new(JobState.Ended, ExitCodes.Lost);
         }
 
-        return exitCode;
+        if (_terminationSignal != 0)
+        {
+            return new(JobState.Ended, ExitCodes.Signal + _terminationSignal);
+        }
+
+        Report(new(JobState.Running, 0));
+        byte[][] words = Inherited.LastArguments(command.Length);
+        _main = Posix.Spawn(words[0], words, Inherited.Variables, blocked);
+        if (_main == -Posix.UnknownFormat)
+        {
+            // Like execvp, let the shell run a script that has no #! line.
+            words = [.. Posix.Encode("/bin/sh", "-c", "exec \"$0\" \"$@\""), .. words];
+            _main = Posix.Spawn(words[0], words, Inherited.Variables, blocked);
+        }
+
+        if (_main < 0)
+        {
+            ErrorOutput.Write($"{command[0]}: {Reason(command[0], -_main)}");
+            return new(JobState.FailedToStart, _main == -Posix.NoSuchFile ? ExitCodes.ProgramNotFound : ExitCodes.NotExecutable);
+        }
+
+        if (SharesGroup)
+        {
+            // SIGKILL or SIGSTOP to the caller's group must not reach the guardian. A new group would not do: the kernel takes a parent
+            // in another group of the same session for a job-control shell, and can hang up the caller's group when that link ends.
+            Posix.StartSession();
+        }
+
+        return null;
     }
 
-    /// <summary>If the watchdog thread fails, the job must not keep running unsupervised.</summary>
-    private static void WatchOrDie(JobDeadline deadline)
+    private JobResult Supervise()
     {
-        try
+        if (RuntimeFeature.IsDynamicCodeCompiled && ProcessTree.IsAvailable)
         {
-            Watch(deadline);
-        }
-        catch (Exception e)
-        {
-            ErrorOutput.Write($"killing the job, because its watchdog process failed: {e}");
-            Posix.Signal(-Environment.ProcessId, Posix.Kill);
-        }
-    }
-
-    private static void Watch(JobDeadline deadline)
-    {
-        // Warm up the JIT now, because at the deadline there is no time for it.
-        if (s_tracksDescendants)
-        {
-            _ = FindDescendants();
+            // Warm up the JIT now, because at the deadline there is no time for it.
+            _ = ProcessTree.Descendants(Environment.ProcessId);
         }
 
-        int pollMs = 0;
-        while (true)
+        bool isLost = false;
+        bool isTerminated = false;
+        int futileKills = 0;
+        long next = 0;
+        while (RunsAfterWaiting(until: next))
         {
-            deadline = ReadLatestDeadline(deadline, pollMs);
             long now = JobDeadline.Now;
-            if (now >= deadline.KillAt)
+            isLost |= now >= _leaseDeadline.TerminateAt;
+            JobDeadline deadline = JobDeadline.Earliest(_leaseDeadline, _leftoverDeadline);
+            if (now < deadline.KillAt)
             {
-                s_isOverdue = true;
-                KillDescendants();
-            }
-            else if (now >= deadline.TerminateAt && !s_isOverdue)
-            {
-                // Signal the whole group. The guardian itself blocks SIGTERM.
-                s_isOverdue = true;
-                Posix.Signal(-Environment.ProcessId, Posix.Terminate);
+                if (now >= deadline.TerminateAt && !isTerminated)
+                {
+                    // A process that Ctrl-Z has suspended can handle SIGTERM only after SIGCONT.
+                    isTerminated = true;
+                    SignalAll(Posix.Terminate);
+                    SignalAll(Posix.Continue);
+                }
+
+                next = isTerminated ? deadline.KillAt : deadline.TerminateAt;
+                continue;
             }
 
-            long next = s_isOverdue ? deadline.KillAt : deadline.TerminateAt;
-            long pollTime = next > now ? Math.Min(next - now, s_maxPollNanoseconds) : s_maxPollNanoseconds / 20;
-            pollMs = (int)(pollTime / 1_000_000) + 1;
+            futileKills = SignalAll(Posix.Kill) ? 0 : futileKills + 1;
+            next = futileKills < ProcessTree.MaxFutileKills ? now + (ProcessTree.KillIntervalMs * 1_000_000) : long.MaxValue;
+            if (futileKills >= ProcessTree.MaxFutileKills && isLost)
+            {
+                ErrorOutput.Write($"not permitted to stop {DescribeSurvivors()}.");
+                return new(JobState.BeyondReach, ExitCodes.Lost);
+            }
+
+            if (futileKills == ProcessTree.MaxFutileKills)
+            {
+                ErrorOutput.Write($"not permitted to stop {DescribeSurvivors()}. Keeping the lease until the job has ended.");
+            }
         }
+
+        if (!isLost && _stopped.Count > 0)
+        {
+            ErrorOutput.Write(
+                $"stopped what was still running {LeftoverSeconds} s after the command had exited: {string.Join(", ", _stopped)}."
+            );
+        }
+
+        return new(JobState.Ended, isLost ? ExitCodes.Lost : _exitCode!.Value);
+    }
+
+    /// <summary>Waits for the next event, handles it, and returns whether any process of the job is left.</summary>
+    private bool RunsAfterWaiting(long until)
+    {
+        Wait(until);
+        TakeSignals();
+        int child;
+        while ((child = Posix.Reap(-1, wait: false, out int exitCode)) > 0)
+        {
+            if (child == _main)
+            {
+                (_main, _exitCode) = (0, exitCode);
+                _leftoverDeadline = JobDeadline.After(TimeSpan.FromSeconds(LeftoverSeconds), s_killAfter);
+            }
+        }
+
+        if (ProcessTree.IsAvailable ? child == 0 : _exitCode is null || GroupHasMembers())
+        {
+            return true;
+        }
+
+        // The signal that ended the job may have arrived since the inbox was read.
+        TakeSignals();
+        return false;
     }
 
     /// <summary>
-    /// Waits for a deadline from <c>lockctl</c>, and returns the known one if none arrives in time. Deadlines pile up in the pipe while this
-    /// process starts or stalls. An old deadline may have passed although the lease was renewed since, so only the latest counts.
+    /// Waits for a deadline from <c>lockctl</c>, a signal, or the given time. Deadlines pile up in the socket while this process starts or
+    /// stalls. An old deadline may have passed although the lease was renewed since, so only the latest counts.
     /// </summary>
-    private static JobDeadline ReadLatestDeadline(JobDeadline known, int milliseconds)
+    private void Wait(long until)
     {
-        var entry = new Posix.PollEntry { Descriptor = s_isOrphaned ? -1 : DeadlineDescriptor, Wanted = Posix.PollReadable };
-        for (int timeout = milliseconds; Posix.Poll(&entry, 1, timeout) > 0; timeout = 0)
+        // Poll timeouts do not count time that the machine spends asleep, so the clock is re-read often. An inbox without a descriptor
+        // cannot end the wait, and is checked more often still.
+        int timeoutMs = (int)Math.Clamp(((until - JobDeadline.Now) / 1_000_000) + 1, 0, _inbox.Descriptor < 0 ? 25 : 200);
+        Posix.PollEntry* entries = stackalloc Posix.PollEntry[2];
+        entries[0] = new() { Descriptor = _isOrphaned ? -1 : _channel, Wanted = Posix.PollReadable };
+        entries[1] = new() { Descriptor = _inbox.Descriptor, Wanted = Posix.PollReadable };
+        Posix.Poll(entries, 2, timeoutMs);
+        while (!_isOrphaned && Posix.IsReady(_channel, Posix.PollReadable))
         {
-            JobDeadline deadline;
-            nint length = Posix.Read(DeadlineDescriptor, &deadline, sizeof(JobDeadline));
-            if (length == 0)
-            {
-                s_isOrphaned = true;
-                return known.Abandoned(killAfter: TimeSpan.FromSeconds(5));
-            }
-
-            if (length != sizeof(JobDeadline))
-            {
-                break;
-            }
-
-            known = deadline;
+            _isOrphaned = !Posix.TryReceive(_channel, out JobDeadline deadline);
+            _leaseDeadline = _isOrphaned ? _leaseDeadline.Abandoned(s_killAfter) : deadline;
         }
-
-        return known;
     }
 
-    /// <summary>
-    /// Kills the job and its children. On Linux, a child that is forked during the scan is caught when its parent is reaped.
-    /// </summary>
-    private static void KillDescendants()
+    private void TakeSignals()
     {
-        if (!s_tracksDescendants)
+        while (_inbox.Take() is { } signal)
         {
-            // Move to lockctl's group first, in order to survive the signal and report the job's exit code. The move fails if lockctl
-            // has died. The guardian is then killed with the job, and no process is waiting for the exit code.
-            Posix.MoveToGroup(0, Posix.GroupOf(Posix.ParentId()));
-            Posix.Signal(-Environment.ProcessId, Posix.Kill);
+            if (Signals.Termination.Contains(signal.Number))
+            {
+                _terminationSignal = signal.Number;
+                if (SharesGroup)
+                {
+                    Forward(signal, process => process.Id == _main || process.Session == _session);
+                }
+            }
+            else if (Signals.Forwarded.Contains(signal.Number))
+            {
+                // SIGUSR1 and SIGUSR2 are for the main process. They would kill the programs that it runs.
+                if (SharesGroup)
+                {
+                    Forward(signal, process => process.Id == _main);
+                }
+                else if (_main != 0)
+                {
+                    Posix.Signal(_main, signal.Number);
+                }
+            }
+            else if (signal.Number == Posix.TerminalStop && !SharesGroup)
+            {
+                // Undo Ctrl-Z. The shell cannot resume this group, and the job would hold the lock indefinitely.
+                Posix.Signal(-_group, Posix.Continue);
+            }
+        }
+    }
+
+    /// <summary>Sends a signal to those of its recipients that have not received it yet. See <see cref="SignalRelay"/>.</summary>
+    private void Forward(ReceivedSignal signal, Func<ProcessEntry, bool> isRecipient)
+    {
+        // systemd signals either lockctl alone, or every process of the unit.
+        if (ProcessTree.Read(signal.Sender)?.Name == "systemd")
+        {
             return;
         }
 
-        foreach (int process in FindDescendants())
+        foreach (ProcessEntry process in ProcessTree.Descendants(Environment.ProcessId).Where(isRecipient))
         {
-            Posix.Signal(process, Posix.Kill);
-        }
-    }
-
-    private static int[] FindDescendants()
-    {
-        var parents = new Dictionary<int, int>();
-        foreach (string directory in Directory.EnumerateDirectories("/proc"))
-        {
-            if (
-                int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out int process)
-                && ParentOf(process) is { } parent
-            )
+            if (!signal.IsQueued || process.Group != _group)
             {
-                parents[process] = parent;
+                Posix.Signal(process.Id, signal.Number);
             }
         }
-
-        return [.. parents.Keys.Where(IsDescendant)];
-
-        bool IsDescendant(int process)
-        {
-            while (parents.TryGetValue(process, out process))
-            {
-                if (process == Environment.ProcessId)
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        }
     }
 
-    /// <returns>Null if the process has exited, or is hidden because it belongs to another user.</returns>
-    private static int? ParentOf(int process)
+    /// <returns>False if the job has no process that the guardian may signal.</returns>
+    private bool SignalAll(int signal)
     {
-        try
+        List<string> names = [];
+        if (ProcessTree.IsAvailable)
         {
-            // The name in parentheses can contain any character. The state and the parent's id follow the last parenthesis.
-            string stat = File.ReadAllText($"/proc/{process}/stat");
-            string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
-            return fields.Length > 2 ? int.Parse(fields[2], CultureInfo.InvariantCulture) : null;
+            names.AddRange(ProcessTree.Signal(ProcessTree.Descendants(Environment.ProcessId), signal).Select(process => process.Name));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        else if (SignalGroup(signal))
         {
-            return null;
+            names.Add("its process group");
         }
+
+        _stopped.UnionWith(names);
+        return names.Count > 0;
     }
+
+    private bool GroupHasMembers() => SignalGroup(0) || Marshal.GetLastPInvokeError() == Posix.NotPermitted;
+
+    private bool SignalGroup(int signal)
+    {
+        // Move to lockctl's group first, in order to survive the signal and report the job's exit code. The move fails if lockctl has
+        // died. The guardian is then killed with the job, and no process is waiting for the exit code.
+        Posix.MoveToGroup(0, Posix.GroupOf(Posix.ParentId()));
+        return Posix.Signal(-_group, signal) == 0;
+    }
+
+    private static string DescribeSurvivors() =>
+        ProcessTree.IsAvailable && ProcessTree.Descendants(Environment.ProcessId) is { Count: > 0 } survivors
+            ? string.Join(", ", survivors.Select(process => $"{process.Name} (pid {process.Id})"))
+            : "the processes of another user";
+
+    private void Report(JobResult result) => Posix.Send(_channel, new GuardianReport(result, _terminationSignal));
 }
+
+/// <summary>What a guardian sends to <c>lockctl</c>, before it starts the job and before it exits.</summary>
+/// <param name="Result">The state of the job.</param>
+/// <param name="TerminationSignal">The last termination signal that the guardian has received; 0 if none.</param>
+internal readonly record struct GuardianReport(JobResult Result, int TerminationSignal);

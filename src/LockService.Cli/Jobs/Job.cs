@@ -1,3 +1,4 @@
+using LockService.Cli.Output;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Client.Workers;
@@ -5,7 +6,7 @@ using LockService.Client.Workers;
 namespace LockService.Cli.Jobs;
 
 /// <summary>The user's command, which may run only while a lease is held.</summary>
-/// <param name="command">The program and its arguments.</param>
+/// <param name="command">The program and its arguments, which are the last words of this process's command line.</param>
 /// <param name="lease">The lease.</param>
 /// <param name="ttl">The lease's TTL.</param>
 internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan ttl)
@@ -33,11 +34,24 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
     /// </summary>
     internal bool FailsIfSignalled { get; init; }
 
-    /// <summary>Runs the job until it exits or the lease is lost. None of its processes is left afterwards.</summary>
+    /// <summary>How many jobs can run at once. Each needs up to two open files, and a quarter of the limit is kept for connections.</summary>
+    internal static int MaxConcurrency => OperatingSystem.IsWindows() ? int.MaxValue : int.CreateSaturating(Posix.OpenFiles.Soft / 8 * 3);
+
+    /// <summary>Prints why the guardian could not be started, and returns the result for that case.</summary>
+    internal static JobResult GuardianFailed(string reason)
+    {
+        ErrorOutput.Write($"could not start the guardian process. {reason}");
+        return new(JobState.FailedToStart, ExitCodes.Failed);
+    }
+
+    /// <summary>Completes a sentence that says why a job had to be stopped.</summary>
+    internal static string DescribeStop(JobState state) =>
+        state == JobState.BeyondReach ? "but the command could not be stopped, and is still running." : "so the command was stopped.";
+
+    /// <summary>Runs the job until all its processes have exited, or the lease is lost.</summary>
     /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
-    /// <returns>The job's exit code, or one of <see cref="ExitCodes"/>.</returns>
-    internal Task<int> RunAsync(Signals? signals) =>
-        OperatingSystem.IsWindows() ? WindowsJob.RunAsync(this, signals) : new PosixJob(this).RunAsync(signals);
+    internal Task<JobResult> RunAsync(Signals? signals) =>
+        OperatingSystem.IsWindows() ? WindowsJob.RunAsync(this, signals) : new PosixJob(this, signals).RunAsync();
 
     /// <summary>Reports the job's deadline regularly, and at once when the lease is lost, until the job has ended.</summary>
     internal async Task TrackDeadlineAsync(Task ended, Action<JobDeadline> report)

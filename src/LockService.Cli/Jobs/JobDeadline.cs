@@ -18,6 +18,16 @@ internal readonly record struct JobDeadline(long TerminateAt, long KillAt)
         return new JobDeadline(end - Nanoseconds(ttl / 5), end - Nanoseconds(ttl / 10));
     }
 
+    /// <summary>SIGTERM after a delay from now, and SIGKILL the given time after SIGTERM.</summary>
+    internal static JobDeadline After(TimeSpan delay, TimeSpan killAfter)
+    {
+        long terminateAt = Now + Nanoseconds(delay);
+        return new JobDeadline(terminateAt, terminateAt + Nanoseconds(killAfter));
+    }
+
+    internal static JobDeadline Earliest(JobDeadline first, JobDeadline second) =>
+        new(Math.Min(first.TerminateAt, second.TerminateAt), Math.Min(first.KillAt, second.KillAt));
+
     /// <summary>The deadline of a job that must stop early: SIGTERM now, and SIGKILL within the given time.</summary>
     internal JobDeadline Abandoned(TimeSpan killAfter)
     {

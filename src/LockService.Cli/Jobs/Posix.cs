@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace LockService.Cli.Jobs;
 
@@ -16,65 +17,99 @@ internal static unsafe partial class Posix
     internal const int TerminalInput = 21;
     internal const int TerminalOutput = 22;
 
-    // These three signals have different numbers on macOS.
+    // These signals have different numbers on macOS.
     internal static readonly int Child = OperatingSystem.IsMacOS() ? 20 : 17;
     internal static readonly int Continue = OperatingSystem.IsMacOS() ? 19 : 18;
     internal static readonly int TerminalStop = OperatingSystem.IsMacOS() ? 18 : 20;
+    internal static readonly int User1 = OperatingSystem.IsMacOS() ? 30 : 10;
+    internal static readonly int User2 = OperatingSystem.IsMacOS() ? 31 : 12;
+
+    // Error numbers.
+    internal const int NotPermitted = 1;
+    internal const int NoSuchFile = 2;
+    internal const int UnknownFormat = 8;
 
     internal const short PollReadable = 1;
     internal const short PollWritable = 4;
 
     private const int Interrupted = 4;
-    private const int Untraced = 2;
+    private const int NoHang = 1;
+    private const int NameProcess = 15;
+    private const int SetSubreaper = 36;
+    private const int UnixDomain = 1;
+    private const int StreamSocket = 1;
+    private const nint DefaultHandler = 0;
+    private const nint IgnoreHandler = 1;
     private const short SetGroup = 2;
     private const short SetDefaults = 4;
     private const short SetMask = 8;
 
-    /// <summary>A buffer size that exceeds every C library's opaque spawn structures.</summary>
+    /// <summary>A buffer size that exceeds every C library's spawn structures and <c>struct sigaction</c>.</summary>
     private const int Opaque = 512;
 
-    /// <summary>Starts a program with default signal dispositions.</summary>
+    private static readonly int s_openFilesResource = OperatingSystem.IsMacOS() ? 8 : 7;
+
+    /// <summary><c>FIOCLEX</c>. Unlike <c>fcntl</c> it needs no variadic argument, which .NET cannot pass on Apple's processors.</summary>
+    private static readonly nuint s_closeOnExecRequest = OperatingSystem.IsMacOS() ? 0x20006601u : 0x5451u;
+
+    /// <summary>The limit on open files. A value that the system rejects has no effect.</summary>
+    internal static Limit OpenFiles
+    {
+        get
+        {
+            GetLimit(s_openFilesResource, out Limit limit);
+            return limit;
+        }
+        set => SetLimit(s_openFilesResource, value);
+    }
+
+    /// <summary>The signal mask of the calling thread.</summary>
+    internal static SignalSet BlockedSignals
+    {
+        get
+        {
+            ChangeMask(0, null, out SignalSet blocked);
+            return blocked;
+        }
+    }
+
+    internal static byte[][] Encode(params IEnumerable<string> words) => [.. words.Select(Encoding.UTF8.GetBytes)];
+
+    /// <summary>Starts a program. It inherits ignored signals, and descriptors that are not close-on-exec.</summary>
     /// <param name="file">The program, which is searched for on the PATH.</param>
     /// <param name="command">Its argv, starting with its name.</param>
     /// <param name="environment">Its complete environment.</param>
-    /// <param name="ownGroup">Whether it becomes the leader of a new process group.</param>
     /// <param name="blocked">The signals that are blocked in it.</param>
-    /// <param name="descriptors">File descriptors to pass to it, and their numbers in the child.</param>
+    /// <param name="ownGroup">Whether it becomes the leader of a new process group.</param>
+    /// <param name="streams">Its standard input, output and error, in that order. It inherits those that are left out.</param>
     /// <returns>The process id, or the negated error number.</returns>
     internal static int Spawn(
-        string file,
-        IReadOnlyList<string> command,
-        IEnumerable<string> environment,
-        bool ownGroup,
-        IEnumerable<int> blocked,
-        params ReadOnlySpan<(int From, int To)> descriptors
+        byte[] file,
+        IEnumerable<byte[]> command,
+        IEnumerable<byte[]> environment,
+        SignalSet blocked,
+        bool ownGroup = false,
+        ReadOnlySpan<SafeHandle> streams = default
     )
     {
         byte* actions = stackalloc byte[Opaque];
         byte* attributes = stackalloc byte[Opaque];
-        byte* signals = stackalloc byte[Opaque];
         FileActionsInit(actions);
         AttributesInit(attributes);
-        foreach ((int from, int to) in descriptors)
+        for (int i = 0; i < streams.Length; i++)
         {
-            FileActionsAddDup2(actions, from, to);
+            FileActionsAddDup2(actions, (int)streams[i].DangerousGetHandle(), i);
         }
 
-        FillSet(signals);
-        SetSignalDefaults(attributes, signals);
-        EmptySet(signals);
-        foreach (int signal in blocked)
-        {
-            AddToSet(signals, signal);
-        }
-
-        SetSignalMask(attributes, signals);
+        // The .NET runtime ignores SIGPIPE, and glibc's posix_spawn would leave its two internal signals ignored.
+        SetSignalDefaults(attributes, OperatingSystem.IsLinux() ? SignalSet.Of(Pipe, 32, 33) : SignalSet.Of(Pipe));
+        SetSignalMask(attributes, blocked);
         SetFlags(attributes, (short)(SetDefaults | SetMask | (ownGroup ? SetGroup : 0)));
-        byte** arguments = ToNative(command);
+        byte** arguments = ToNative([.. command]);
         byte** variables = ToNative([.. environment]);
         try
         {
-            int error = SpawnPath(out int process, file, actions, attributes, arguments, variables);
+            int error = SpawnPath(out int process, [.. file, 0], actions, attributes, arguments, variables);
             return error == 0 ? process : -error;
         }
         finally
@@ -92,52 +127,96 @@ internal static unsafe partial class Posix
     /// <exception cref="InvalidOperationException">The program cannot be executed.</exception>
     internal static int Exec(string file, IReadOnlyList<string> command)
     {
-        Execute(file, ToNative(command));
+        Execute(file, ToNative(Encode(command)));
         throw new InvalidOperationException($"{file}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    /// <summary>Waits until a child exits or stops.</summary>
+    /// <summary>Collects a child that has exited.</summary>
     /// <param name="process">The child's id; -1 for any child.</param>
-    /// <param name="end">Its status.</param>
-    /// <returns>The child's id; -1 if there are no children left.</returns>
-    internal static int Wait(int process, out ProcessEnd end)
+    /// <param name="wait">Whether to wait for the exit.</param>
+    /// <param name="exitCode">The child's exit code, or 128 plus the number of the signal that killed it.</param>
+    /// <returns>The child's id; 0 if it is still running; -1 if there is no such child.</returns>
+    internal static int Reap(int process, bool wait, out int exitCode)
     {
         int child;
         int status;
         do
         {
-            child = WaitPid(process, out status, Untraced);
+            child = WaitPid(process, out status, wait ? 0 : NoHang);
         } while (child < 0 && Marshal.GetLastPInvokeError() == Interrupted);
 
-        end = new ProcessEnd(status);
+        exitCode = (status & 0x7f) == 0 ? (status >> 8) & 0xff : ExitCodes.Signal + (status & 0x7f);
         return child;
     }
 
-    /// <summary>Whether a blocked signal has been sent to this process.</summary>
-    internal static bool IsPending(int signal)
-    {
-        byte* pending = stackalloc byte[Opaque];
-        ReadPending(pending);
-        return IsInSet(pending, signal) == 1;
-    }
+    /// <summary>Makes this process a subreaper: the new parent of each descendant whose parent exits. Linux only.</summary>
+    internal static void AdoptOrphans() => Control(SetSubreaper, 1);
 
-    /// <summary>Sets signals to be ignored.</summary>
-    internal static void Ignore(params ReadOnlySpan<int> signals)
+    /// <summary>Sets the process name that <c>ps</c> and <c>pkill</c> use. Linux only.</summary>
+    internal static void Rename(string name)
     {
-        foreach (int signal in signals)
+        fixed (byte* text = Encoding.UTF8.GetBytes($"{name}\0"))
         {
-            SetHandler(signal, 1);
+            Control(NameProcess, (nuint)text);
         }
     }
 
-    /// <summary>
-    /// Restores the default SIGCHLD disposition. If the parent process ignored that signal, children could not be waited for.
-    /// </summary>
-    internal static void ExpectChildren() => SetHandler(Child, 0);
+    internal static bool IsIgnored(int signal)
+    {
+        nint* action = stackalloc nint[Opaque / sizeof(nint)];
+        return ChangeAction(signal, null, action) == 0 && action[0] == IgnoreHandler;
+    }
+
+    internal static void Ignore(int signal) => SetHandler(signal, IgnoreHandler);
+
+    internal static void RestoreDefault(int signal) => SetHandler(signal, DefaultHandler);
+
+    /// <summary>Creates two connected sockets, which child processes inherit.</summary>
+    /// <exception cref="IOException">The process has too many open files.</exception>
+    internal static (int First, int Second) CreateSocketPair()
+    {
+        int* ends = stackalloc int[2];
+        return SocketPair(UnixDomain, StreamSocket, 0, ends) == 0
+            ? (ends[0], ends[1])
+            : throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+    }
+
+    internal static void CloseOnExec(int descriptor) => ControlDescriptor(descriptor, s_closeOnExecRequest);
+
+    /// <summary>Whether a read (<see cref="PollReadable"/>) or a write (<see cref="PollWritable"/>) would return at once.</summary>
+    internal static bool IsReady(int descriptor, short wanted)
+    {
+        var entry = new PollEntry { Descriptor = descriptor, Wanted = wanted };
+        return Poll(&entry, 1, 0) > 0;
+    }
+
+    /// <summary>Writes a message that is small enough to arrive in one piece. Does nothing if the reader has exited.</summary>
+    internal static void Send<T>(int descriptor, T message)
+        where T : unmanaged => Write(descriptor, &message, sizeof(T));
+
+    /// <summary>Reads a message from a descriptor that is ready. Returns false if the writer has exited.</summary>
+    internal static bool TryReceive<T>(int descriptor, out T message)
+        where T : unmanaged
+    {
+        T read = default;
+        bool isComplete = Read(descriptor, &read, sizeof(T)) == sizeof(T);
+        message = read;
+        return isComplete;
+    }
 
     /// <summary>Sends a signal to a process, or to a process group if the id is negative.</summary>
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     internal static partial int Signal(int process, int signal);
+
+    /// <summary>Sends a signal to a process, in a way that the receiver can distinguish from <see cref="Signal"/>. Linux only.</summary>
+    [LibraryImport("libc", EntryPoint = "sigqueue")]
+    internal static partial int QueueSignal(int process, int signal, nint value = 0);
+
+    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int OpenForReading(string path, int flags = 0);
+
+    [LibraryImport("libc", EntryPoint = "close")]
+    internal static partial void Close(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     internal static partial nint Write(int descriptor, void* data, nint length);
@@ -148,8 +227,11 @@ internal static unsafe partial class Posix
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     internal static partial int Poll(PollEntry* entries, nuint count, int milliseconds);
 
-    [LibraryImport("libc", EntryPoint = "prctl", SetLastError = true)]
-    internal static partial int Control(int option, nuint argument, nuint second = 0, nuint third = 0, nuint fourth = 0);
+    [LibraryImport("libc", EntryPoint = "setsid")]
+    internal static partial void StartSession();
+
+    [LibraryImport("libc", EntryPoint = "getsid")]
+    internal static partial int SessionOf(int process);
 
     [LibraryImport("libc", EntryPoint = "getpgrp")]
     internal static partial int OwnGroup();
@@ -176,10 +258,10 @@ internal static unsafe partial class Posix
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     private static partial int WaitPid(int process, out int status, int options);
 
-    [LibraryImport("libc", EntryPoint = "posix_spawnp", StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "posix_spawnp")]
     private static partial int SpawnPath(
         out int process,
-        string file,
+        ReadOnlySpan<byte> file,
         byte* actions,
         byte* attributes,
         byte** arguments,
@@ -205,35 +287,42 @@ internal static unsafe partial class Posix
     private static partial void SetFlags(byte* attributes, short flags);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigdefault")]
-    private static partial void SetSignalDefaults(byte* attributes, byte* signals);
+    private static partial void SetSignalDefaults(byte* attributes, in SignalSet signals);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigmask")]
-    private static partial void SetSignalMask(byte* attributes, byte* signals);
+    private static partial void SetSignalMask(byte* attributes, in SignalSet signals);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_destroy")]
     private static partial void AttributesDestroy(byte* attributes);
 
-    [LibraryImport("libc", EntryPoint = "sigfillset")]
-    private static partial void FillSet(byte* signals);
+    [LibraryImport("libc", EntryPoint = "sigaction")]
+    private static partial int ChangeAction(int signal, nint* action, nint* previous);
 
-    [LibraryImport("libc", EntryPoint = "sigemptyset")]
-    private static partial void EmptySet(byte* signals);
+    [LibraryImport("libc", EntryPoint = "sigprocmask")]
+    private static partial void ChangeMask(int how, SignalSet* signals, out SignalSet previous);
 
-    [LibraryImport("libc", EntryPoint = "sigaddset")]
-    private static partial void AddToSet(byte* signals, int signal);
+    [LibraryImport("libc", EntryPoint = "prctl")]
+    private static partial void Control(int option, nuint argument, nuint second = 0, nuint third = 0, nuint fourth = 0);
 
-    [LibraryImport("libc", EntryPoint = "sigismember")]
-    private static partial int IsInSet(byte* signals, int signal);
+    [LibraryImport("libc", EntryPoint = "ioctl")]
+    private static partial void ControlDescriptor(int descriptor, nuint request);
 
-    [LibraryImport("libc", EntryPoint = "sigpending")]
-    private static partial void ReadPending(byte* signals);
+    [LibraryImport("libc", EntryPoint = "socketpair", SetLastError = true)]
+    private static partial int SocketPair(int domain, int type, int protocol, int* ends);
 
-    private static byte** ToNative(IReadOnlyList<string> texts)
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    private static partial void GetLimit(int resource, out Limit limit);
+
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
+    private static partial void SetLimit(int resource, in Limit limit);
+
+    private static byte** ToNative(byte[][] texts)
     {
-        byte** list = (byte**)NativeMemory.AllocZeroed((nuint)(texts.Count + 1), (nuint)sizeof(byte*));
-        for (int i = 0; i < texts.Count; i++)
+        byte** list = (byte**)NativeMemory.AllocZeroed((nuint)(texts.Length + 1), (nuint)sizeof(byte*));
+        for (int i = 0; i < texts.Length; i++)
         {
-            list[i] = (byte*)Marshal.StringToCoTaskMemUTF8(texts[i]);
+            list[i] = (byte*)NativeMemory.AllocZeroed((nuint)(texts[i].Length + 1));
+            texts[i].CopyTo(new Span<byte>(list[i], texts[i].Length));
         }
 
         return list;
@@ -243,7 +332,7 @@ internal static unsafe partial class Posix
     {
         for (byte** one = list; *one != null; one++)
         {
-            Marshal.FreeCoTaskMem((nint)(*one));
+            NativeMemory.Free(*one);
         }
 
         NativeMemory.Free(list);
@@ -256,17 +345,7 @@ internal static unsafe partial class Posix
         internal short Wanted;
         internal short Found;
     }
-}
 
-/// <summary>The status of a child that has exited or stopped.</summary>
-/// <param name="status">The raw status from <c>waitpid</c>.</param>
-internal readonly struct ProcessEnd(int status)
-{
-    /// <summary>Whether the process was stopped by Ctrl-Z.</summary>
-    internal bool IsStoppedAtTerminal => (status & 0xff) == 0x7f && ((status >> 8) & 0xff) == Posix.TerminalStop;
-
-    internal bool IsStopped => (status & 0xff) == 0x7f;
-
-    /// <summary>The exit code, or 128 plus the signal's number if a signal killed the process.</summary>
-    internal int ExitCode => (status & 0x7f) == 0 ? (status >> 8) & 0xff : 128 + (status & 0x7f);
+    /// <summary><c>struct rlimit</c>.</summary>
+    internal readonly record struct Limit(ulong Soft, ulong Hard);
 }

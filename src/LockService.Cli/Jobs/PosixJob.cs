@@ -1,119 +1,242 @@
-using System.Collections;
 using System.IO.Pipes;
-using Microsoft.Win32.SafeHandles;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
+using LockService.Cli.Output;
 
 namespace LockService.Cli.Jobs;
 
-/// <summary>Runs a job on Linux or macOS, in the process group of a <see cref="Guardian"/>.</summary>
-internal sealed class PosixJob(Job job)
+/// <summary>Runs a job on Linux or macOS under a <see cref="Guardian"/>, and stops the job if the guardian is killed or frozen.</summary>
+/// <remarks>
+/// As under <c>flock</c>, the job stays in the caller's process group, so the terminal and the shell's job control need no help:
+/// <code>
+/// shell ── lockctl ─┬─ guardian (leaves for a session of its own) ── job
+///                   └─ witness (see SignalRelay)
+/// </code>
+/// In two cases the guardian leads a new process group, which contains the job. A consumer's jobs must not get the Ctrl-C that asks the
+/// consumer to finish them. And on macOS the group is the only way to find the job's processes, so the terminal is handed over to it.
+/// </remarks>
+/// <param name="job">The job.</param>
+/// <param name="signals">The signals to forward; null for a consumer's job, of which several run at once.</param>
+internal sealed class PosixJob(Job job, Signals? signals)
 {
-    private const int StandardInput = 0;
+    /// <summary>A guardian that starts at the same time as another would inherit that one's socket, and hide the death of its peer.</summary>
+    private static readonly SemaphoreSlim s_spawnLock = new(1);
 
-    private static readonly Lock s_spawnLock = new();
+    private readonly bool _sharesGroup = signals is not null && ProcessTree.IsAvailable;
 
-    /// <summary>This process's environment as <c>NAME=value</c> strings.</summary>
-    internal static IEnumerable<string> OwnEnvironment =>
-        Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => $"{variable.Key}={variable.Value}");
+    /// <summary>The children that <c>lockctl</c> had from its start, such as the <c>tee</c> in <c>exec lockctl … > >(tee log)</c>.</summary>
+    private int[] _bystanders = [];
 
-    internal async Task<int> RunAsync(Signals? signals)
+    private int _guardian;
+    private int _channel;
+
+    internal async Task<JobResult> RunAsync()
     {
-        (int guardian, AnonymousPipeServerStream deadlines, AnonymousPipeServerStream? input) = StartGuardian();
-        await using AnonymousPipeServerStream closeDeadlines = deadlines;
+        if (_sharesGroup)
+        {
+            Posix.AdoptOrphans();
+            _bystanders = [.. ProcessTree.Descendants(Environment.ProcessId).Select(process => process.Id)];
+        }
+
+        await s_spawnLock.WaitAsync();
+        try
+        {
+            StartGuardian();
+        }
+        catch (IOException e)
+        {
+            return Job.GuardianFailed(e.Message);
+        }
+        finally
+        {
+            s_spawnLock.Release();
+        }
+
+        GuardianReport? report = await (_sharesGroup ? RunInCallersGroupAsync(signals!) : RunInOwnGroupAsync());
+        signals?.ForwardTo(null);
+        Posix.Reap(_guardian, wait: true, out int guardianExitCode);
+        if (report is not var (result, signal))
+        {
+            return job.Lease.IsHeld ? Job.GuardianFailed($"It exited with code {guardianExitCode}.") : new(JobState.Ended, ExitCodes.Lost);
+        }
+
+        if (result.State == JobState.Running)
+        {
+            result = new(await KillOrphansAsync(), ExitCodes.Signal + Posix.Kill);
+        }
+
+        if (!job.Lease.IsHeld && result.ExitCode is ExitCodes.Lost or ExitCodes.Signal + Posix.Kill)
+        {
+            return result with { ExitCode = ExitCodes.Lost };
+        }
+
+        // A shell ends its script or loop after Ctrl-C only if the command dies of SIGINT, as flock does whatever its job returns.
+        signal = signals is null ? signal : Signals.Received ?? signal;
+        bool isInterrupted = signal == Posix.Interrupt || (signal != 0 && job.FailsIfSignalled);
+        return isInterrupted ? result with { ExitCode = ExitCodes.Signal + signal } : result;
+    }
+
+    /// <exception cref="IOException">The guardian was not started.</exception>
+    private void StartGuardian()
+    {
+        // An outer lockctl may have set the same variables, and this job must not see its fencing token.
+        byte[][] environment =
+        [
+            .. Inherited.Variables.Where(variable => !job.Environment.ContainsKey(Encoding.UTF8.GetString(variable).Split('=')[0])),
+            .. Posix.Encode(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
+        ];
+        byte[][] command = Inherited.LastArguments(job.Command.Count);
+        AnonymousPipeServerStream? input = job.Input is null ? null : new(PipeDirection.Out);
+        (_channel, int guardiansEnd) = Posix.CreateSocketPair();
+        Posix.CloseOnExec(_channel);
+        _guardian = Posix.Spawn(
+            Encoding.UTF8.GetBytes(Environment.ProcessPath!),
+            Guardian.CommandLine(guardiansEnd, command),
+            environment,
+            Guardian.BlockedSignals,
+            ownGroup: !_sharesGroup,
+            streams: input is null ? [] : [input.ClientSafePipeHandle]
+        );
+        Posix.Close(guardiansEnd);
         if (input is not null)
         {
+            input.DisposeLocalCopyOfClientHandle();
             _ = job.WriteInputAsync(input);
         }
 
-        if (guardian < 0)
+        if (_guardian < 0)
         {
-            throw new InvalidOperationException($"The job's watchdog process could not be started: error {-guardian}.");
+            Posix.Close(_channel);
+            throw new IOException($"{Environment.ProcessPath}: {Marshal.GetPInvokeErrorMessage(-_guardian)}");
+        }
+    }
+
+    private async Task<GuardianReport?> RunInCallersGroupAsync(Signals source)
+    {
+        using var relay = new SignalRelay(_guardian);
+        source.ForwardTo(relay.Forward);
+        GuardianReport? report = await SuperviseAsync();
+
+        // A signal to the group can end the job before this process has run its own handler.
+        foreach (int signal in Signals.Termination.Where(relay.Witnessed.Contains))
+        {
+            Signals.Received = signal;
         }
 
-        bool hasTerminal = signals is not null && Posix.ForegroundGroup(StandardInput) == Posix.OwnGroup();
+        return report;
+    }
+
+    private async Task<GuardianReport?> RunInOwnGroupAsync()
+    {
+        // Standard error is the terminal even if the job reads a file.
+        int terminal = Posix.ForegroundGroup(0) < 0 ? 2 : 0;
+        bool hasTerminal = signals is not null && Posix.ForegroundGroup(terminal) == Posix.OwnGroup();
         if (hasTerminal)
         {
-            Posix.SetForegroundGroup(StandardInput, guardian);
+            // lockctl must be able to print while the job owns the terminal, and to take the terminal back.
+            Posix.Ignore(Posix.TerminalOutput);
+            Posix.SetForegroundGroup(terminal, _guardian);
         }
 
-        signals?.ForwardTo(signal => Posix.Signal(-guardian, signal));
-        Task<int> ended = Task.Factory.StartNew(
-            () => WaitFor(guardian),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        signals?.ForwardTo(signal => Posix.Signal(Signals.Termination.Contains(signal) ? -_guardian : _guardian, signal));
+        GuardianReport? report = await SuperviseAsync();
+        if (hasTerminal)
+        {
+            Posix.SetForegroundGroup(terminal, Posix.OwnGroup());
+        }
+
+        return report;
+    }
+
+    /// <summary>Sends deadlines until the guardian exits, and returns its last report. The first deadline starts the job.</summary>
+    private async Task<GuardianReport?> SuperviseAsync()
+    {
+        if (signals is not null && Signals.Received is { } early)
+        {
+            Posix.Signal(_guardian, early);
+        }
+
+        using var socket = new Socket(new SafeSocketHandle(_channel, ownsHandle: true));
+        Task<GuardianReport?> ended = ReadLastReportAsync(socket);
         await job.TrackDeadlineAsync(ended, deadline =>
         {
-            Send(deadlines, deadline);
+            // A frozen guardian must not block this process.
+            if (Posix.IsReady(_channel, Posix.PollWritable))
+            {
+                Posix.Send(_channel, deadline);
+            }
+
             if (job.Lease.Remaining <= job.Ttl / 20)
             {
-                // The guardian has already killed the job, unless it is frozen.
-                Posix.Signal(-guardian, Posix.Kill);
+                KillOverdueJob();
             }
         });
-
-        signals?.ForwardTo(null);
-        if (hasTerminal)
-        {
-            Posix.SetForegroundGroup(StandardInput, Posix.OwnGroup());
-        }
-
         return await ended;
     }
 
-    /// <summary>Sends a deadline, unless the pipe is full: a frozen guardian must not block this process.</summary>
-    private static unsafe void Send(AnonymousPipeServerStream pipe, JobDeadline deadline)
+    private static async Task<GuardianReport?> ReadLastReportAsync(Socket socket)
     {
-        var entry = new Posix.PollEntry { Descriptor = DescriptorOf(pipe.SafePipeHandle), Wanted = Posix.PollWritable };
-        if (Posix.Poll(&entry, 1, 0) > 0)
+        GuardianReport? last = null;
+        byte[] buffer = new byte[Unsafe.SizeOf<GuardianReport>()];
+        try
         {
-            Posix.Write(entry.Descriptor, &deadline, sizeof(JobDeadline));
+            while (await socket.ReceiveAsync(buffer.AsMemory()) == buffer.Length)
+            {
+                last = MemoryMarshal.Read<GuardianReport>(buffer);
+            }
         }
+        catch (SocketException)
+        {
+            // The guardian has exited without reading the last deadline.
+        }
+
+        return last;
     }
 
-    private static int DescriptorOf(SafePipeHandle handle) => (int)handle.DangerousGetHandle();
-
-    /// <returns>The guardian's process id or a negative error number, and the write ends of its pipes.</returns>
-    private (int Guardian, AnonymousPipeServerStream Deadlines, AnonymousPipeServerStream? Input) StartGuardian()
+    /// <summary>The guardian has already killed the job, unless it is frozen.</summary>
+    private void KillOverdueJob()
     {
-        // macOS cannot create a pipe and mark it close-on-exec atomically. Without the lock, a guardian that starts at the same time
-        // could inherit a write end, and this guardian would not notice that lockctl has died.
-        lock (s_spawnLock)
+        if (ProcessTree.IsAvailable)
         {
-            var deadlines = new AnonymousPipeServerStream(PipeDirection.Out);
-            AnonymousPipeServerStream? input = job.Input is null ? null : new(PipeDirection.Out);
-            List<(int From, int To)> descriptors = [(DescriptorOf(deadlines.ClientSafePipeHandle), Guardian.DeadlineDescriptor)];
-            if (input is not null)
+            ProcessTree.Signal(ProcessTree.Descendants(_guardian), Posix.Kill);
+        }
+        else
+        {
+            Posix.Signal(-_guardian, Posix.Kill);
+        }
+
+        Posix.Signal(_guardian, Posix.Continue);
+    }
+
+    /// <summary>Kills a job whose guardian has died. In the caller's group, this process has adopted the job's processes.</summary>
+    private async Task<JobState> KillOrphansAsync()
+    {
+        JobState state = JobState.Ended;
+        if (_sharesGroup)
+        {
+            int futileKills = 0;
+            while (futileKills < ProcessTree.MaxFutileKills)
             {
-                descriptors.Add((DescriptorOf(input.ClientSafePipeHandle), StandardInput));
+                futileKills = ProcessTree.Signal(Orphans(), Posix.Kill).Count > 0 ? 0 : futileKills + 1;
+                await Task.Delay(TimeSpan.FromMilliseconds(ProcessTree.KillIntervalMs), TimeProvider.System);
             }
 
-            // An outer lockctl may have set the same variables, and this job must not see its fencing token.
-            IEnumerable<string> inherited = OwnEnvironment.Where(variable => !job.Environment.ContainsKey(variable.Split('=')[0]));
-            int guardian = Posix.Spawn(
-                Environment.ProcessPath!,
-                [Guardian.Name, Guardian.Command, job.FailsIfSignalled.ToString(), .. job.Command],
-                inherited.Concat(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
-                ownGroup: true,
-                blocked: Signals.Numbers,
-                [.. descriptors]
-            );
-            deadlines.DisposeLocalCopyOfClientHandle();
-            input?.DisposeLocalCopyOfClientHandle();
-            return (guardian, deadlines, input);
+            state = Orphans().Count > 0 ? JobState.BeyondReach : JobState.Ended;
         }
-    }
-
-    /// <summary>Waits for the guardian, then kills its process group in case the guardian was killed before it could clean up.</summary>
-    private int WaitFor(int guardian)
-    {
-        ProcessEnd end;
-        do
+        else
         {
-            Posix.Wait(guardian, out end);
-        } while (end.IsStopped);
+            Posix.Signal(-_guardian, Posix.Kill);
+        }
 
-        Posix.Signal(-guardian, Posix.Kill);
-        return end.ExitCode == ExitCodes.Signal + Posix.Kill && job.Lease.Remaining <= job.Ttl / 10 ? ExitCodes.Lost : end.ExitCode;
+        if (job.Lease.IsHeld)
+        {
+            ErrorOutput.Write($"the guardian process has died, {Job.DescribeStop(state)}");
+        }
+
+        return state;
+
+        List<ProcessEntry> Orphans() => ProcessTree.Descendants(Environment.ProcessId, _bystanders);
     }
 }

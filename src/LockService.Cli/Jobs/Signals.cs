@@ -2,35 +2,62 @@ using System.Runtime.InteropServices;
 
 namespace LockService.Cli.Jobs;
 
-/// <summary>Handles termination signals: forwards them to the job while one is running, and otherwise cancels <see cref="Stop"/>.</summary>
+/// <summary>
+/// Forwards signals to the job while one is running. At other times a termination signal cancels <see cref="Stop"/>, and SIGUSR1 and
+/// SIGUSR2 are dropped, so that log rotation does not kill a standby.
+/// </summary>
 internal sealed class Signals : IDisposable
 {
-    private static readonly Dictionary<PosixSignal, int> s_numbers = new()
+    /// <summary>The termination signals by their numbers.</summary>
+    private static readonly Dictionary<int, PosixSignal> s_names = new()
     {
-        [PosixSignal.SIGHUP] = Posix.Hangup,
-        [PosixSignal.SIGINT] = Posix.Interrupt,
-        [PosixSignal.SIGQUIT] = Posix.Quit,
-        [PosixSignal.SIGTERM] = Posix.Terminate,
+        [Posix.Hangup] = PosixSignal.SIGHUP,
+        [Posix.Interrupt] = PosixSignal.SIGINT,
+        [Posix.Quit] = PosixSignal.SIGQUIT,
+        [Posix.Terminate] = PosixSignal.SIGTERM,
     };
 
+    private static volatile int s_received;
+
+    private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly PosixSignalRegistration[] _registrations;
     private volatile Action<int>? _forward;
+    private bool _isDisposed;
 
     internal Signals()
     {
         if (!OperatingSystem.IsWindows())
         {
-            Posix.ExpectChildren();
-            // lockctl must be able to print while the job owns the terminal.
-            Posix.Ignore(Posix.TerminalOutput);
+            // If the caller ignores SIGCHLD, children cannot be waited for.
+            Posix.RestoreDefault(Posix.Child);
         }
 
-        _registrations = [.. s_numbers.Keys.Select(signal => PosixSignalRegistration.Create(signal, Take))];
+        _registrations =
+        [
+            .. Forwarded.Select(number => PosixSignalRegistration.Create(s_names.GetValueOrDefault(number, (PosixSignal)number), context =>
+                {
+                    context.Cancel = true;
+                    Take(number);
+                })),
+        ];
     }
 
-    /// <summary>The numbers of the termination signals.</summary>
-    internal static IEnumerable<int> Numbers => s_numbers.Values;
+    /// <summary>The numbers of the handled signals. A signal that the caller ignores, as <c>nohup</c> does, stays ignored for the job too.</summary>
+    internal static IReadOnlyList<int> Forwarded { get; } =
+        OperatingSystem.IsWindows()
+            ? [.. s_names.Keys]
+            : [.. s_names.Keys.Concat([Posix.User1, Posix.User2]).Where(signal => !Posix.IsIgnored(signal))];
+
+    /// <summary>Those of <see cref="Forwarded"/> that ask a process to end.</summary>
+    internal static IReadOnlyList<int> Termination { get; } = [.. Forwarded.Where(s_names.ContainsKey)];
+
+    /// <summary>The last termination signal that this process has received, if any.</summary>
+    internal static int? Received
+    {
+        get => s_received == 0 ? null : s_received;
+        set => s_received = value ?? 0;
+    }
 
     /// <summary>Cancelled by a signal that arrives while no job is running.</summary>
     internal CancellationToken Stop => _stop.Token;
@@ -52,6 +79,20 @@ internal sealed class Signals : IDisposable
         }
     }
 
+    /// <summary>
+    /// If the exit code stands for a signal that this process has received, dies of that signal. The caller sees the difference: bash
+    /// continues a loop after exit code 130, and systemd takes 143 for a failure. SIGQUIT is left out, because it would dump core.
+    /// </summary>
+    internal static void RaiseIfReceived(int exitCode)
+    {
+        int signal = exitCode - ExitCodes.Signal;
+        if (!OperatingSystem.IsWindows() && signal == Received && signal != Posix.Quit)
+        {
+            Posix.RestoreDefault(signal);
+            Posix.Signal(Environment.ProcessId, signal);
+        }
+    }
+
     /// <summary>Passes the numbers of signals to a callback, including one that arrived while the job was starting; null stops forwarding.</summary>
     internal void ForwardTo(Action<int>? forward)
     {
@@ -69,21 +110,33 @@ internal sealed class Signals : IDisposable
             registration.Dispose();
         }
 
-        _stop.Dispose();
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _stop.Dispose();
+        }
     }
 
-    private void Take(PosixSignalContext context)
+    private void Take(int signal)
     {
-        context.Cancel = true;
-        int number = s_numbers[context.Signal];
-        if (_forward is { } forward)
+        bool terminates = Termination.Contains(signal);
+        if (terminates)
         {
-            forward(number);
+            Received = signal;
         }
-        else
+
+        // A signal to the process group can end the job, and this object's life, before the handler runs.
+        lock (_gate)
         {
-            ExitCode = ExitCodes.Signal + number;
-            _stop.Cancel();
+            if (_forward is { } forward)
+            {
+                forward(signal);
+            }
+            else if (terminates && !_isDisposed)
+            {
+                ExitCode = ExitCodes.Signal + signal;
+                _stop.Cancel();
+            }
         }
     }
 }

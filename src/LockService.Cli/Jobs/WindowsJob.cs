@@ -24,10 +24,13 @@ internal static class WindowsJob
     private const int FileNotFound = 2;
     private const int PathNotFound = 3;
 
+    /// <summary>In the shared memory, the deadline is followed by a flag that the guardian sets once it has started the command.</summary>
+    private const int StartedOffset = sizeof(long);
+
     /// <summary>The longest single wait. Timeouts do not count time that the machine spends asleep, so the clock is re-read often.</summary>
     private const int MaxWaitMs = 200;
 
-    internal static async Task<int> RunAsync(Job job, Signals? signals)
+    internal static async Task<JobResult> RunAsync(Job job, Signals? signals)
     {
         string name = $"lockctl-{Guid.NewGuid():N}";
         using JobObject processes = JobObject.Create(name);
@@ -37,8 +40,12 @@ internal static class WindowsJob
         signals?.ForwardTo(signal => signalled = ExitCodes.Signal + signal);
         try
         {
-            int exitCode = await SuperviseGuardianAsync(job, name, receivesCtrlC: signals is not null);
-            return job.FailsIfSignalled ? signalled ?? exitCode : exitCode;
+            JobResult result = await SuperviseGuardianAsync(job, name, receivesCtrlC: signals is not null);
+            return job.FailsIfSignalled && signalled is { } exitCode ? result with { ExitCode = exitCode } : result;
+        }
+        catch (Win32Exception e)
+        {
+            return Job.GuardianFailed(e.Message);
         }
         finally
         {
@@ -78,10 +85,10 @@ internal static class WindowsJob
         }
     }
 
-    private static async Task<int> SuperviseGuardianAsync(Job job, string name, bool receivesCtrlC)
+    private static async Task<JobResult> SuperviseGuardianAsync(Job job, string name, bool receivesCtrlC)
     {
         // An aligned 64-bit value is read and written atomically.
-        using var memory = MemoryMappedFile.CreateNew(DeadlineName(name), sizeof(long));
+        using var memory = MemoryMappedFile.CreateNew(DeadlineName(name), StartedOffset + sizeof(bool));
         using MemoryMappedViewAccessor shared = memory.CreateViewAccessor();
         shared.Write(0, JobDeadline.Of(job.Lease, job.Ttl).TerminateAt);
 
@@ -113,7 +120,8 @@ internal static class WindowsJob
                 guardian.Kill();
             }
         });
-        return isKilled ? ExitCodes.Lost : guardian.ExitCode;
+        int exitCode = isKilled ? ExitCodes.Lost : guardian.ExitCode;
+        return new(exitCode == ExitCodes.Lost || shared.ReadBoolean(StartedOffset) ? JobState.Ended : JobState.FailedToStart, exitCode);
     }
 
     private static int RunUntil(MemoryMappedViewAccessor deadline, string[] command)
@@ -124,6 +132,7 @@ internal static class WindowsJob
         }
 
         using Process process = Process.Start(command[0], command[1..]);
+        deadline.Write(StartedOffset, true);
         for (int wait = NextWaitMs(); wait > 0; wait = NextWaitMs())
         {
             if (process.WaitForExit(wait))

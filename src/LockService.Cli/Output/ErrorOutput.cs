@@ -1,3 +1,5 @@
+using System.Text;
+using LockService.Cli.Jobs;
 using LockService.Client;
 using LockService.Contracts;
 using Microsoft.Extensions.Logging;
@@ -30,5 +32,20 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
     }
 
     /// <summary>Writes a message to standard error. It may quote text that other clients chose.</summary>
-    internal static void Write(string text) => Console.Error.WriteLine($"lockctl: {PrintableText.EscapeLines(text)}");
+    internal static unsafe void Write(string text)
+    {
+        string line = $"lockctl: {PrintableText.EscapeLines(text)}{Environment.NewLine}";
+        if (OperatingSystem.IsWindows())
+        {
+            Console.Error.Write(line);
+            return;
+        }
+
+        // The Console class would change the keypad mode of the job's terminal, and throw if the stream is closed or its disk is full.
+        byte[] bytes = Encoding.UTF8.GetBytes(line);
+        fixed (byte* start = bytes)
+        {
+            Posix.Write(2, start, bytes.Length);
+        }
+    }
 }

@@ -16,7 +16,7 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
     private const string End = "--end-of-response--";
 
     /// <summary>The PATH for the examples: lockctl and the system's programs.</summary>
-    private static readonly string s_path = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
+    private static readonly string s_path = $"{Path.GetDirectoryName(Lockctl.Path)}:{Environment.GetEnvironmentVariable("PATH")}";
 
     /// <summary>Far longer than the slowest example needs. It only stops an example that hangs.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);

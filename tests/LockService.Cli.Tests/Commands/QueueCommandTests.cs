@@ -1,3 +1,4 @@
+using LockService.Cli.Tests.Jobs;
 using LockService.Client;
 using LockService.Contracts.Queues;
 using LockService.Testing;
@@ -96,8 +97,57 @@ public sealed class QueueCommandTests(ServiceFixture service)
 
         Assert.Equal($"ada {Trace}", (await worker.Output).Trim());
         string delayed = (await Lockctl.RunAsync(service.Address, "queue", "messages", "outcomes", "--state", "delayed")).Output;
-        Assert.Matches(@" 0 +released +The command exited with code 75\.", delayed);
+        Assert.Matches(@" 1 +failed +The command exited with code 75\.", delayed);
         Assert.Matches(@" 1 +failed +The command exited with code 1\.", delayed);
+    }
+
+    [Theory]
+    [InlineData("job", 127, "./job: no such file")]
+    [InlineData("lockctl", 125, "could not start the guardian process")]
+    public async Task Consumer_that_cannot_start_a_job_releases_the_message_and_exits(string deleted, int exitCode, string error)
+    {
+        string result = await ShellScript.RunAsync(
+            service.Address,
+            $"""
+            cd ..; {Lockctl.CopyCommand}
+            printf '#!/bin/sh\nrm {deleted}' > job; chmod +x job
+            for i in 1 2 3; do lockctl queue enqueue $NAME $i; done > /dev/null
+            timeout 60 ./lockctl queue consume $NAME -- ./job; status=$?
+            for i in 2 3; do lockctl queue dequeue $NAME --wait 30s --ack --json | jq .deliveryCount; done
+            exit $status
+            """
+        );
+
+        Assert.StartsWith($"status {exitCode}\n1\n1\nstderr: lockctl: {error}", result, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-Sn 32", 40, "32")]
+    [InlineData("-n 80", 30, "80\nstderr: lockctl: lowering --concurrency to 30, to fit the hard limit on open files (ulimit -Hn).")]
+    public async Task Consumer_is_bound_only_by_the_hard_limit_on_open_files_and_its_jobs_keep_the_soft_limit(
+        string limit,
+        int together,
+        string expected
+    )
+    {
+        Assert.SkipUnless(Lockctl.IsNative, "The JIT's runtime needs more files, and raises the limit before lockctl can read it.");
+        string queue = $"wide-{together}";
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAllAsync(queue, [.. Enumerable.Repeat(new NewMessage { Body = new("1"u8.ToArray()) }, 40)]);
+
+        string result = await ShellScript.RunAsync(
+            service.Address,
+            $"""
+            cd ..; : > limits; exec 9> gate; flock 9
+            (ulimit {limit}; exec lockctl queue consume {queue} --concurrency 40 -- sh -c 'ulimit -Sn >> limits; flock -s gate true') &
+            until [ $(wc -l < limits) = {together} ]; do sleep 0.05; done; flock -u 9
+            until [ $(wc -l < limits) = 40 ]; do sleep 0.05; done
+            uniq limits; kill $!; wait $!
+            """
+        );
+
+        Assert.Equal($"status 143\n{expected}", result);
+        Assert.True(await client.Queues.GetAsync(queue) is { Ready: 0, Delayed: 0, Leased: 0 });
     }
 
     [Fact]

@@ -36,9 +36,12 @@ public sealed class ServeCommandTests : IDisposable
     [Fact]
     public async Task Missing_service_executable_prints_the_install_command()
     {
-        (int exitCode, _, string errors) = await Lockctl.RunAsync(new Uri("http://127.0.0.1:1"), "serve");
+        await using var serve = Lockctl.StartCommand(
+            new Uri("http://127.0.0.1:1"),
+            ["sh", "-c", $"cd \"$0\"; {Lockctl.CopyCommand}; exec ./lockctl serve", _folder.FullName]
+        );
 
-        Assert.Equal(127, exitCode);
-        Assert.EndsWith("sh install.sh lockservice", errors, StringComparison.Ordinal);
+        Assert.Equal(127, await serve.EndAsync());
+        Assert.EndsWith("sh install.sh lockservice\n", await serve.Errors, StringComparison.Ordinal);
     }
 }

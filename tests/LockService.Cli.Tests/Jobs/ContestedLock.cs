@@ -62,7 +62,7 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
     internal Task DisturbAsync(string signal) => _commands[0].SignalAsync(signal);
 
     /// <summary>
-    /// Freezes the first job's guardian, the only child of its <c>lockctl</c>. Disposal resumes the guardian, which then kills the job.
+    /// Freezes the first job's guardian. Disposal resumes the guardian, which then kills the job.
     /// </summary>
     internal async Task FreezeGuardianAsync()
     {
@@ -70,7 +70,11 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
         [
             .. Directory.GetDirectories($"/proc/{_commands[0].Id}/task").Select(thread => File.ReadAllText($"{thread}/children")),
         ];
-        _guardian = int.Parse(string.Concat(children), CultureInfo.InvariantCulture);
+        string guardian = string.Concat(children)
+            .Trim()
+            .Split(' ')
+            .Single(child => File.ReadAllText($"/proc/{child}/comm") == "job-guardian\n");
+        _guardian = int.Parse(guardian, CultureInfo.InvariantCulture);
         await ChildProcess.TrySignalAsync(_guardian, "STOP");
     }
 

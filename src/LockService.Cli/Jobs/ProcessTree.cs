@@ -1,0 +1,98 @@
+using System.Globalization;
+
+namespace LockService.Cli.Jobs;
+
+/// <summary>Finds processes in Linux's <c>/proc</c>. Processes start and exit meanwhile, so a caller that must miss none has to repeat.</summary>
+internal static class ProcessTree
+{
+    /// <summary>The pause between two rounds of SIGKILL.</summary>
+    internal const int KillIntervalMs = 10;
+
+    /// <summary>A round can miss a process that is just being adopted. If this many in a row reach no process, the rest is beyond reach.</summary>
+    internal const int MaxFutileKills = 20;
+
+    /// <summary>Without this kernel option all processes must be read, which is slow when hundreds of guardians do it at once.</summary>
+    private static readonly bool s_listsChildren = File.Exists("/proc/thread-self/children");
+
+    /// <summary>False on macOS. The variable selects the behaviour of macOS on Linux, to test it.</summary>
+    internal static bool IsAvailable { get; } =
+        OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("LOCKCTL_PROCESS_GROUP_ONLY") != "1";
+
+    /// <summary>Lists the living descendants of a process, parents first, so that a script is signalled before it can start its next command.</summary>
+    /// <param name="root">The process.</param>
+    /// <param name="except">Processes to leave out, along with their descendants.</param>
+    internal static List<ProcessEntry> Descendants(int root, params IEnumerable<int> except)
+    {
+        ILookup<int, ProcessEntry>? byParent = s_listsChildren
+            ? null
+            : ReadAll(Subdirectories("/proc")).ToLookup(process => process.Parent);
+        HashSet<int> seen = [.. except];
+        List<ProcessEntry> found = [];
+        AddChildren(root);
+        for (int i = 0; i < found.Count; i++)
+        {
+            AddChildren(found[i].Id);
+        }
+
+        return found;
+
+        void AddChildren(int parent) => found.AddRange((byParent?[parent] ?? ChildrenOf(parent)).Where(child => seen.Add(child.Id)));
+    }
+
+    /// <summary>Sends a signal to each process, and returns those that received it.</summary>
+    internal static List<ProcessEntry> Signal(List<ProcessEntry> processes, int signal) =>
+        processes.FindAll(process => Posix.Signal(process.Id, signal) == 0);
+
+    /// <returns>Null if the process has exited, or is hidden because it belongs to another user.</returns>
+    internal static ProcessEntry? Read(int process)
+    {
+        // The name in parentheses can contain any character. See proc_pid_stat(5) for the fields that follow it.
+        string stat = ReadText($"/proc/{process}/stat");
+        int nameEnd = stat.LastIndexOf(')');
+        if (nameEnd < 0)
+        {
+            return null;
+        }
+
+        // A process whose first thread has exited looks like a zombie, although its other threads still run.
+        string[] fields = stat[(nameEnd + 2)..].Split(' ');
+        (string state, int threads) = (fields[0], Parse(fields[17]));
+        string name = stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd];
+        return state == "Z" && threads <= 1 ? null : new(process, name, Parse(fields[1]), Parse(fields[2]), Parse(fields[3]));
+    }
+
+    /// <summary>Reads the signals that were sent to a process which blocks them. Empty if the process does not exist.</summary>
+    internal static SignalSet PendingSignals(int process) =>
+        ReadText($"/proc/{process}/status").Split("\nShdPnd:") is [_, var rest]
+            ? new(ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture))
+            : default;
+
+    private static IEnumerable<ProcessEntry> ChildrenOf(int parent) =>
+        ReadAll(Subdirectories($"/proc/{parent}/task").SelectMany(thread => ReadText($"/proc/{parent}/task/{thread}/children").Split(' ')));
+
+    private static IEnumerable<ProcessEntry> ReadAll(IEnumerable<string> names) =>
+        names.Where(name => name is [>= '0' and <= '9', ..]).Select(id => Read(Parse(id))).OfType<ProcessEntry>();
+
+    private static int Parse(string number) => int.Parse(number, CultureInfo.InvariantCulture);
+
+    private static IEnumerable<string> Subdirectories(string path) =>
+        (TryRead(Directory.GetDirectories, path) ?? []).Select(directory => Path.GetFileName(directory));
+
+    private static string ReadText(string path) => TryRead(File.ReadAllText, path) ?? "";
+
+    private static T? TryRead<T>(Func<string, T> read, string path)
+        where T : class
+    {
+        try
+        {
+            return read(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>A process, with the ids of its parent, its process group and its session.</summary>
+internal sealed record ProcessEntry(int Id, string Name, int Parent, int Group, int Session);

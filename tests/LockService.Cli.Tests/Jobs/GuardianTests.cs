@@ -1,0 +1,174 @@
+using System.Diagnostics;
+using LockService.Client;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Cli.Tests.Jobs;
+
+/// <summary>Where a job differs from one under <c>flock</c>: forwarded signals, leftover processes, and the end of the lease.</summary>
+/// <remarks>These tests mostly wait for deadlines, so they have a service of their own and run beside the others.</remarks>
+[Trait("Category", "Integration")]
+public sealed class GuardianTests(ServiceFixture service) : IClassFixture<ServiceFixture>
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Worker_of_a_start_script_finishes_its_cleanup_under_the_lock_after_SIGTERM(int processGroupOnly)
+    {
+        string result = await RunAsync(
+            $$"""
+            cat > ../worker <<'END'
+            trap 'sleep 0.5; lockctl lock acquire $NAME; echo "lock: $?"; exit' TERM
+            : > ../ready
+            while :; do sleep 0.05; done
+            END
+            LOCKCTL_PROCESS_GROUP_ONLY={{processGroupOnly}} lockctl run $NAME -- sh -c 'sh ../worker 2> /dev/null; echo unreachable' &
+            await ../ready; kill $!; wait $!
+            """
+        );
+
+        Assert.Equal("status 143\nlock: 75", result);
+    }
+
+    [Fact]
+    public async Task Leftover_process_gets_SIGTERM_and_then_SIGKILL_and_is_named()
+    {
+        const string Script = """
+            echo '$| = 1; $SIG{TERM} = sub { print "terminated\n" }; sleep 1 while 1' > ../daemon
+            lockctl run $NAME -- sh -c 'perl ../daemon & echo $! > ../pid; exit 7' 2>&1
+            echo $?; test ! -e /proc/$(< ../pid)
+            """;
+        const string Expected = "status 0\nterminated\nlockctl: stopped what was still running 10 s after the command had exited:";
+
+        string[] results = await Task.WhenAll(RunAsync(Script), RunAsync($"export LOCKCTL_PROCESS_GROUP_ONLY=1\n{Script}"));
+
+        Assert.Equal([$"{Expected} perl.\n7", $"{Expected} its process group.\n7"], results);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task SIGUSR1_and_SIGUSR2_reach_the_command_but_not_its_children(int processGroupOnly)
+    {
+        string result = await RunAsync(
+            $$"""
+            cat > ../daemon <<'END'
+            trap 'echo one; : > ../one' USR1; trap 'echo two; : > ../two' USR2
+            (: > ../ready; await ../two; echo child survived) &
+            until wait; do :; done
+            END
+            LOCKCTL_PROCESS_GROUP_ONLY={{processGroupOnly}} lockctl run $NAME --once-per 1d -- sh ../daemon &
+            await ../ready; kill -USR1 $!; await ../one; kill -USR2 $!; wait $!
+            """
+        );
+
+        Assert.Equal("status 0\none\ntwo\nchild survived", result);
+    }
+
+    [Theory]
+    [InlineData("timeout 1000")]
+    [InlineData("setsid")]
+    public async Task Signal_to_the_process_group_reaches_a_command_that_has_left_the_group(string wrapper) =>
+        Assert.Equal(
+            "status 143",
+            await RunAsync(
+                $"""
+                setsid lockctl run $NAME -- {wrapper} sh -c ': > ../ready; exec sleep 100' &
+                await ../ready; kill -- -$!; wait $!
+                """
+            )
+        );
+
+    [Fact]
+    public async Task Signal_that_systemd_sends_to_every_process_arrives_once()
+    {
+        // lockctl comes last here, so that the result does not depend on how fast the signals follow each other.
+        string result = await RunAsync(
+            """
+            echo '$SIG{TERM} = sub { $n++ }; open F, ">../ready"; select $x, $x, $x, 0.02 until $n && $i++ > 15; print "got $n"' > ../job
+            lockctl run $NAME -- perl ../job &
+            await ../ready; ln -s /bin/sh ../systemd
+            ../systemd -c 'for id; do kill $id; sleep 0.02; done; await ../end' - $(pgrep -s 0 perl) $(pgrep -P $!) $! 2> /dev/null &
+            wait %1; : > ../end; wait
+            """
+        );
+
+        Assert.Equal("status 0\ngot 1", result);
+    }
+
+    [Fact]
+    public async Task At_a_terminal_no_process_outlives_the_lease_whichever_part_is_killed_or_frozen()
+    {
+        string[] faults =
+        [
+            "kill -KILL $lockctl",
+            "kill -STOP $lockctl",
+            "kill -KILL -$lockctl",
+            "kill -STOP -$lockctl",
+            @"press '\032'",
+            "kill -KILL $guardian",
+            "kill -STOP $guardian; lockctl lock force-release $NAME; await ../returned",
+        ];
+
+        string[] results = await Task.WhenAll(
+            faults.Select(fault =>
+                ShellScript.RunAsync(
+                    service.Address,
+                    $$"""
+                    cat > ../job <<'END'
+                    trap '' TERM HUP
+                    settle
+                    setsid sleep 100 &
+                    echo $(ps -o ppid= $PPID) $PPID $$ $! > ../ids; : > ../ready; exec sleep 100
+                    END
+                    set -m
+                    (
+                        await ../ready; read -r lockctl guardian job < ../ids
+                        {{fault}}
+                        lockctl lock acquire $NAME --wait forever && echo "$(ps -o stat= $job | grep -vc Z) left" > verdict
+                        kill -KILL -$lockctl; : > ../end
+                    ) > /dev/null 2>&1 &
+                    lockctl run $NAME --ttl 15s -- sh ../job
+                    : > ../returned; await ../end
+                    """,
+                    atTerminal: true
+                )
+            )
+        );
+
+        Assert.All(faults.Zip(results), run => Assert.EndsWith("verdict: 0 left", run.Second, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Job_of_another_user_keeps_the_lease_and_is_reported_as_still_running_when_the_lease_is_lost()
+    {
+        // As with sudo, the job may change its user, and lockctl may not signal that user's processes. Closing the input ends the job.
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "Only root can start a process as another user.");
+        ProcessStartInfo start = ChildProcess.StartInfo([
+            $"LOCKSERVICE_URL={service.Address}",
+            .. "setpriv --bounding-set=-all,+setuid --inh-caps=-all".Split(' '),
+            Lockctl.Path,
+            .. "run sudo -- setpriv --reuid=65534 sh -c".Split(' '),
+            "exec 3<&0; cat <&3 2> /dev/null &",
+        ]);
+        start.RedirectStandardInput = true;
+        using Process lockctl = Process.Start(start)!;
+        await using StreamWriter input = lockctl.StandardInput;
+        await using LockServiceClient client = service.NewClient();
+
+        string? warning = await Eventually.CompletesAsync("lockctl warns", lockctl.StandardError.ReadLineAsync(), TimeSpan.FromMinutes(1));
+        Assert.Matches(@"not permitted to stop cat \(pid \d+\)\. Keeping the lease", warning);
+        Assert.Single((await client.Locks.GetAsync("sudo")).Holders);
+        await client.Locks.ForceReleaseAsync("sudo");
+
+        await Eventually.CompletesAsync("lockctl exits", lockctl.WaitForExitAsync());
+        Assert.Equal(124, lockctl.ExitCode);
+        Assert.Contains(
+            "could not be stopped, and is still running",
+            await lockctl.StandardError.ReadToEndAsync(),
+            StringComparison.Ordinal
+        );
+    }
+
+    private Task<string> RunAsync(string script) => ShellScript.RunAsync(service.Address, script);
+}
