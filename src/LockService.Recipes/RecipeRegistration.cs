@@ -50,9 +50,10 @@ internal static class RecipeRegistration
     {
         ServiceCollection services = Components(options.AddServices);
         services.AddSingleton(sessions);
+        services.AddSingleton(sessions.Background);
         services.AddSingleton(options);
         services.AddSingleton(clock);
-        services.AddSingleton<ILoggerFactory>(_ => new OutageLogFilter(logs, () => sessions.IsReady));
+        services.AddSingleton(logs);
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         return services.BuildServiceProvider();
     }

@@ -12,7 +12,6 @@ using LockService.Store.Sweeping;
 using LockService.Store.Transactions;
 using LockService.Store.Turns;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store;
 
@@ -25,7 +24,10 @@ internal static class StoreRegistration
         services.AddSingleton<RequestLimit>();
         services.AddSingleton<RetryPipelines>();
         services.AddSingleton<StoreReader>();
-        services.AddSingleton(provider => new BatchedReads(StoreLimits.BodiesAtOnce(provider.GetRequiredService<CoordinationOptions>())));
+        services.AddSingleton(provider => new BatchedReads(
+            provider.GetRequiredService<BackgroundWork>(),
+            StoreLimits.BodiesAtOnce(provider.GetRequiredService<CoordinationOptions>())
+        ));
         services.AddSingleton<DirectoryIndexes>();
         services.AddSingleton<UnreadableLog>();
         services.AddSingleton<StoreQuotas>();
@@ -45,15 +47,7 @@ internal static class StoreRegistration
         services.AddSingleton<InstanceLiveness>();
         services.AddSingleton<PeerCommitMonitor>();
         services.AddSingleton<SharedClock>();
-        services.AddSingleton(provider =>
-        {
-            SessionManager sessions = provider.GetRequiredService<SessionManager>();
-            return new BackgroundCleanups(
-                () => sessions.IsReady,
-                provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<ILogger<BackgroundCleanups>>()
-            );
-        });
+        services.AddSingleton<BackgroundCleanups>();
         services.AddSingleton<Sweeps>();
         services.AddSweep<StoreQuotas>("the usage samples", quotas => quotas.SweepAsync);
         services.AddSweep<SequenceZnodeSweep>("the sequence znodes", sweep => sweep.RunAsync);

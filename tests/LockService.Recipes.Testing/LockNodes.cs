@@ -15,7 +15,7 @@ internal static class LockNodes
     internal static async Task<LeaseDocument> QueueAsync(this ZooKeeperClient client, string name, string folder = "locks")
     {
         string path = $"/lockservice/{folder}/{name}";
-        var pages = new PageReader(new BatchedReads(), TimeProvider.System, NullLogger<PageReader>.Instance);
+        var pages = new PageReader(new BatchedReads(FakeLogs.UnloggedWork), TimeProvider.System, NullLogger<PageReader>.Instance);
         (NodeData? node, LeaseDocument? document) = await pages.LoadAsync(
             client,
             path,

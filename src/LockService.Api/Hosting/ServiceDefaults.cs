@@ -10,6 +10,7 @@ using LockService.Api.Settings;
 using LockService.Contracts;
 using LockService.Recipes;
 using LockService.Recipes.Preview;
+using LockService.Store.Background;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -100,6 +101,7 @@ internal static class ServiceDefaults
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(options);
         ((IConfigurationBuilder)builder.Configuration).Sources.Insert(0, new MemoryConfigurationSource { InitialData = s_defaults });
         builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton<BackgroundWork>();
         builder.Services.AddSingleton<FileReloader>();
 
         // The framework's default depends on the environment. Error responses must be the same in Development and Production.

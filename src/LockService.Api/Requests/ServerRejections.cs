@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using LockService.Api.Problems;
 using LockService.Api.Settings;
+using LockService.Store.Background;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
@@ -12,7 +13,7 @@ namespace LockService.Api.Requests;
 /// Adds a problem details body to the errors that Kestrel returns without running any middleware, such as for a malformed request line,
 /// <c>%00</c> in a path or oversized headers. The diagnostic event that Kestrel raises before such a response is the only hook.
 /// </summary>
-internal sealed class ServerRejections(DiagnosticListener diagnostics, IOptions<ServerOptions> options)
+internal sealed class ServerRejections(DiagnosticListener diagnostics, BackgroundWork background, IOptions<ServerOptions> options)
     : IHostedService,
         IObserver<KeyValuePair<string, object?>>,
         IDisposable
@@ -39,7 +40,7 @@ internal sealed class ServerRejections(DiagnosticListener diagnostics, IOptions<
             && features.Get<IConnectionTransportFeature>()?.Transport.Output is { } output
         )
         {
-            _ = RespondAsync(response, body, output, error);
+            background.Start("rejecting a malformed request", () => RespondAsync(response, body, output, error));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using LockService.Store.Background;
 
 namespace LockService.Api.Settings;
 
@@ -6,7 +7,7 @@ namespace LockService.Api.Settings;
 /// Re-reads files every second until the host is disposed. Polling notices every kind of change, which file system notifications do not:
 /// an edit in place, a rename, or a new target of a symbolic link further up the path, as with Kubernetes secrets.
 /// </summary>
-internal sealed partial class FileReloader(TimeProvider clock, ILogger<FileReloader> log) : IDisposable
+internal sealed partial class FileReloader(BackgroundWork background, TimeProvider clock, ILogger<FileReloader> log) : IDisposable
 {
     private const int MaxBytes = 1024 * 1024;
 
@@ -21,7 +22,7 @@ internal sealed partial class FileReloader(TimeProvider clock, ILogger<FileReloa
         where T : class
     {
         var file = new ReloadedFile<T>(parse(ReadBytes(path), null));
-        _ = PollAsync(path, () => file.Content = parse(ReadBytes(path), file.Content));
+        background.Start("reloading a file", () => PollAsync(path, () => file.Content = parse(ReadBytes(path), file.Content)));
         return file;
     }
 

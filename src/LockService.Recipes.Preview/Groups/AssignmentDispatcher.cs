@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Store.Idempotency;
@@ -20,6 +21,7 @@ internal sealed class AssignmentDispatcher(
     StoreReader store,
     CommitPipelines pipelines,
     TransactionRunner transactions,
+    BackgroundWork background,
     TimeProvider clock,
     FeedRegistry<GroupEvent> feeds
 )
@@ -113,6 +115,6 @@ internal sealed class AssignmentDispatcher(
             }
         }
 
-        return _writers.GetOrAdd(group.Name, _ => new AssignmentWriter(store, transactions, clock, group));
+        return _writers.GetOrAdd(group.Name, _ => new AssignmentWriter(store, transactions, background, clock, group));
     }
 }

@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Reads;
 using LockService.Store.Transactions;
@@ -17,8 +18,13 @@ namespace LockService.Recipes.Preview.Groups;
 /// </para>
 /// <para>Threading: one batch runs at a time. Other threads only add requests and read the immutable cached snapshot.</para>
 /// </remarks>
-internal sealed class AssignmentWriter(StoreReader store, TransactionRunner transactions, TimeProvider clock, LeaseResource group)
-    : WriteBatcher<PendingAssignment>(MaxWaiting, clock)
+internal sealed class AssignmentWriter(
+    StoreReader store,
+    TransactionRunner transactions,
+    BackgroundWork background,
+    TimeProvider clock,
+    LeaseResource group
+) : WriteBatcher<PendingAssignment>(background, MaxWaiting, clock)
 {
     private const int MaxWaiting = 20_000;
 

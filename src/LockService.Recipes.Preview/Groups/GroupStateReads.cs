@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Batching;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
@@ -10,7 +11,8 @@ namespace LockService.Recipes.Preview.Groups;
 /// Coalesces concurrent reads of a group. All requests that arrive while a read is in flight share the next read. Without this, every
 /// join would cause one full read of the group for each member that is long-polling it.
 /// </summary>
-internal sealed class GroupStateReads(StoreReader store, GroupReader reader) : BatchingQueue<GroupStateRead>(MaxWaiting)
+internal sealed class GroupStateReads(StoreReader store, GroupReader reader, BackgroundWork background)
+    : BatchingQueue<GroupStateRead>(background, MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 

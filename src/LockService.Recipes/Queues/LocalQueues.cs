@@ -5,6 +5,7 @@ using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Turns;
 
 namespace LockService.Recipes.Queues;
@@ -17,6 +18,7 @@ internal sealed class LocalQueues(
     TtlTimers ttls,
     QueueStore store,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock
 )
 {
@@ -68,8 +70,16 @@ internal sealed class LocalQueues(
     {
         var cache = new CachedQueue(name, store);
         QueueInbox inbox = inboxes.Add(name);
-        var enqueues = new EnqueueBatcher(cache, inbox, new QueueCapacity(cache, ttls, store, clock), enqueueWriter, turns, clock);
-        var dequeues = new DequeueLoop(cache, inbox, new ReadyWindow(cache, inbox, ttls, store), leaser, store, turns, clock);
+        var enqueues = new EnqueueBatcher(
+            cache,
+            inbox,
+            new QueueCapacity(cache, ttls, store, clock),
+            enqueueWriter,
+            turns,
+            background,
+            clock
+        );
+        var dequeues = new DequeueLoop(cache, inbox, new ReadyWindow(cache, inbox, ttls, store), leaser, store, turns, background, clock);
         return new LocalQueue(cache, enqueues, dequeues);
     }
 }

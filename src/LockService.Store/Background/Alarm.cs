@@ -15,25 +15,27 @@ internal sealed class Alarm : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly long _pause;
     private readonly Func<long, long?> _work;
-    private readonly Action<string>? _failed;
+    private readonly BackgroundWork _background;
+    private readonly string _name;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private readonly ITimer _timer;
     private long _notBefore;
     private long _at = Never;
 
-    /// <param name="clock">The source of time.</param>
+    /// <param name="background">Provides the clock, and logs the callback's exceptions.</param>
+    /// <param name="name">What the callback does; see <see cref="BackgroundWork.Start"/>.</param>
     /// <param name="pause">The minimum interval between runs, so that work that is due at almost the same time shares one run.</param>
     /// <param name="work">The callback. Receives the current timestamp and returns that of the next run, or null for none.</param>
-    /// <param name="failed">Receives the description of an exception from the callback; null to ignore exceptions.</param>
-    internal Alarm(TimeProvider clock, TimeSpan pause, Func<long, long?> work, Action<string>? failed = null)
+    internal Alarm(BackgroundWork background, string name, TimeSpan pause, Func<long, long?> work)
     {
-        _clock = clock;
-        _pause = (long)(pause.TotalSeconds * clock.TimestampFrequency);
+        _background = background;
+        _name = name;
+        _clock = background.Clock;
+        _pause = (long)(pause.TotalSeconds * _clock.TimestampFrequency);
         _work = work;
-        _failed = failed;
         Stopping = _stopping.Token;
-        _timer = clock.CreateTimer(_ => Ring(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _clock.CreateTimer(_ => Ring(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Cancelled when the alarm is disposed.</summary>
@@ -96,7 +98,7 @@ internal sealed class Alarm : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _failed?.Invoke(e.ToString());
+            _background.Report(_name, e);
         }
 
         if (next is { } time)

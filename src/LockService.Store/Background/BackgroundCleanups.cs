@@ -1,4 +1,3 @@
-using LockService.Store.Requests;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Background;
@@ -12,7 +11,7 @@ namespace LockService.Store.Background;
 /// outage restarts that time. The session can survive an outage of the whole ensemble, and then the cancelled waiters are still in their
 /// queues and must still be removed.
 /// </remarks>
-internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimeProvider clock, ILogger<BackgroundCleanups> logger)
+internal sealed partial class BackgroundCleanups(BackgroundWork background, TimeProvider clock, ILogger<BackgroundCleanups> logger)
     : IAsyncDisposable
 {
     internal static readonly TimeSpan RetryLimit = TimeSpan.FromMinutes(5);
@@ -31,7 +30,8 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
     /// <summary>Starts a cleanup and retries it until it succeeds or is abandoned.</summary>
     /// <param name="cleanup">One attempt. It must be idempotent.</param>
     /// <param name="onAbandoned">Releases the local state that a successful cleanup would have released.</param>
-    internal void Run(Func<Task> cleanup, Action? onAbandoned = null) => _ = RunAsync(cleanup, onAbandoned);
+    internal void Run(Func<Task> cleanup, Action? onAbandoned = null) =>
+        background.Start("cleaning up after a request", () => RunAsync(cleanup, onAbandoned));
 
     /// <summary>Waits up to 3 s for pending cleanups. Anything that they leave behind expires with its lease or session.</summary>
     public async ValueTask DisposeAsync()
@@ -47,7 +47,6 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
 
     private async Task RunAsync(Func<Task> cleanup, Action? onAbandoned)
     {
-        ReadConsistency.AllowsStale = false;
         Interlocked.Increment(ref _pending);
         try
         {
@@ -67,7 +66,7 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
                 }
                 catch (CoordinationException e)
                 {
-                    if (!isConnected())
+                    if (background.IsOutage())
                     {
                         failingSince = clock.GetTimestamp();
                     }
@@ -80,12 +79,10 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
 
                     await Task.Delay(s_pause, clock);
                 }
-                catch (Exception e) when (e is not (OperationCanceledException or ObjectDisposedException))
+                catch (Exception e) when (e is not OperationCanceledException)
                 {
-                    // This is a bug, such as a violated invariant. No caller awaits this task, so the exception would go unnoticed.
-                    Log.Failed(logger, e);
                     onAbandoned?.Invoke();
-                    return;
+                    throw;
                 }
             }
         }
@@ -103,8 +100,5 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
             "A background cleanup was abandoned after failing for {Minutes} minutes. A lock may stay unavailable for one more TTL. Last error: {Reason}"
         )]
         internal static partial void Abandoned(ILogger logger, double minutes, string reason);
-
-        [LoggerMessage(53, LogLevel.Error, "A background cleanup failed")]
-        internal static partial void Failed(ILogger logger, Exception exception);
     }
 }

@@ -1,9 +1,6 @@
-using LockService.Store.Requests;
-using LockService.ZooKeeper;
-
 namespace LockService.Store.Background;
 
-/// <summary>Repeats work in the background until it is disposed. No exception stops the loop.</summary>
+/// <summary>Repeats <see cref="BackgroundWork"/> until it is disposed. No exception stops the loop.</summary>
 internal sealed class BackgroundLoop : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
@@ -14,17 +11,13 @@ internal sealed class BackgroundLoop : IAsyncDisposable
     /// <summary>Cancelled when the loop is disposed.</summary>
     internal CancellationToken Stopping { get; }
 
-    /// <summary>Runs the work after every interval. Exceptions are reported to the optional callback.</summary>
-    internal void RunEvery(TimeSpan interval, TimeProvider clock, Func<CancellationToken, Task> work, Action<string>? failed = null) =>
-        _loop = RunAsync(interval, interval, clock, work, failed);
+    /// <summary>Runs the work after every interval.</summary>
+    internal void RunEvery(BackgroundWork background, string name, TimeSpan interval, Func<CancellationToken, Task> work) =>
+        _loop = background.RunAsync(name, () => RepeatAsync(background, name, interval, interval, work));
 
     /// <summary>Runs the work again as soon as it returns, or after a pause if it throws.</summary>
-    internal void RunAlways(
-        TimeSpan pauseAfterFailure,
-        TimeProvider clock,
-        Func<CancellationToken, Task> work,
-        Action<string>? failed = null
-    ) => _loop = RunAsync(TimeSpan.Zero, pauseAfterFailure, clock, work, failed);
+    internal void RunAlways(BackgroundWork background, string name, TimeSpan pauseAfterFailure, Func<CancellationToken, Task> work) =>
+        _loop = background.RunAsync(name, () => RepeatAsync(background, name, TimeSpan.Zero, pauseAfterFailure, work));
 
     /// <summary>Stops the loop and waits for the work in progress.</summary>
     public async ValueTask DisposeAsync()
@@ -39,32 +32,31 @@ internal sealed class BackgroundLoop : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private async Task RunAsync(
+    private async Task RepeatAsync(
+        BackgroundWork background,
+        string name,
         TimeSpan interval,
         TimeSpan pauseAfterFailure,
-        TimeProvider clock,
-        Func<CancellationToken, Task> work,
-        Action<string>? failed
+        Func<CancellationToken, Task> work
     )
     {
-        // A request may have started the loop, as with an event feed, but the loop serves other requests too.
-        ReadConsistency.AllowsStale = false;
         TimeSpan pause = interval;
         while (!Stopping.IsCancellationRequested)
         {
             try
             {
-                await Task.Delay(pause, clock, Stopping);
+                await Task.Delay(pause, background.Clock, Stopping);
                 pause = interval;
                 await work(Stopping);
+            }
+            catch (Exception e) when (Stopping.IsCancellationRequested)
+            {
+                background.ReportIfBug(name, e);
             }
             catch (Exception e)
             {
                 pause = pauseAfterFailure;
-                if (!Stopping.IsCancellationRequested)
-                {
-                    failed?.Invoke(e is ZooKeeperException or CoordinationException ? e.Message : e.ToString());
-                }
+                background.Report(name, e);
             }
         }
     }

@@ -8,9 +8,11 @@ namespace LockService.Store.Background;
 /// more than <paramref name="maxConcurrency"/> background writes. The round-robin keeps a group with a large backlog from delaying the
 /// others. Thread-safe.
 /// </remarks>
+/// <param name="background">Runs the items.</param>
+/// <param name="name">What the items do; see <see cref="BackgroundWork.Start"/>.</param>
 /// <param name="maxConcurrency">How many items run at the same time.</param>
-/// <param name="run">Processes one item. Must not throw.</param>
-internal sealed class FairWorkQueue<T>(int maxConcurrency, Func<T, Task> run)
+/// <param name="run">Processes one item. An item that throws is not retried.</param>
+internal sealed class FairWorkQueue<T>(BackgroundWork background, string name, int maxConcurrency, Func<T, Task> run)
     where T : class
 {
     private readonly Lock _gate = new();
@@ -40,15 +42,17 @@ internal sealed class FairWorkQueue<T>(int maxConcurrency, Func<T, Task> run)
             _workers++;
         }
 
-        // A worker also runs the items of other callers, so it must not inherit this caller's trace or quota account.
-        ThreadPool.UnsafeQueueUserWorkItem(static queue => _ = queue.WorkAsync(), this, preferLocal: false);
+        // The caller may hold a lock, so the worker must not start on its thread.
+        ThreadPool.UnsafeQueueUserWorkItem(static queue => queue.StartWorker(), this, preferLocal: false);
     }
+
+    private void StartWorker() => background.Start(name, WorkAsync);
 
     private async Task WorkAsync()
     {
         while (DequeueOrRetire() is { } item)
         {
-            await run(item);
+            await background.RunAsync(name, () => run(item));
         }
     }
 

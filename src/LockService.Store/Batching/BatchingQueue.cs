@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using LockService.Store.Requests;
+using LockService.Store.Background;
 using LockService.Store.Telemetry;
 
 namespace LockService.Store.Batching;
@@ -12,9 +12,12 @@ namespace LockService.Store.Batching;
 /// Thread-safe. At most one batch or one holder of <see cref="RequestExclusiveAccess"/> is active at a time, so <see cref="CurrentBatch"/>
 /// and the state of a derived class need no further locking.
 /// </remarks>
+/// <param name="background">Runs the batches.</param>
 /// <param name="capacity">The limit on the total <see cref="SizeOf"/> of all waiting requests.</param>
-internal abstract class BatchingQueue<T>(long capacity)
+internal abstract class BatchingQueue<T>(BackgroundWork background, long capacity)
 {
+    private const string WorkName = "serving a batch of requests";
+
     private readonly Lock _gate = new();
     private readonly Queue<T> _waiting = [];
     private readonly Queue<(long Behind, ExclusiveAccess Access)> _exclusiveRequests = [];
@@ -64,7 +67,7 @@ internal abstract class BatchingQueue<T>(long capacity)
             _running = true;
         }
 
-        _ = RunAsync();
+        background.Start(WorkName, RunAsync);
     }
 
     /// <summary>
@@ -87,7 +90,7 @@ internal abstract class BatchingQueue<T>(long capacity)
             _running = true;
         }
 
-        _ = RunAsync();
+        background.Start(WorkName, RunAsync);
         return access;
     }
 
@@ -150,9 +153,6 @@ internal abstract class BatchingQueue<T>(long capacity)
 
     private async Task RunAsync()
     {
-        // Clear what the loop inherited from the request that started it, because the loop serves other requests too.
-        StoreAccount.Current = null;
-        ReadConsistency.AllowsStale = false;
         while (TakeBatch(out ExclusiveAccess? access))
         {
             if (access is not null)
@@ -168,6 +168,7 @@ internal abstract class BatchingQueue<T>(long capacity)
             }
             catch (Exception e)
             {
+                background.ReportIfBug(WorkName, e);
                 Fail(e);
             }
         }

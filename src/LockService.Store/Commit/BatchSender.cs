@@ -66,8 +66,6 @@ internal sealed partial class BatchSender(
         pipeline.LastHadConflict = batch.HadConflict;
     }
 
-    internal void LogRetry(string reason) => Log.Retried(logger, reason);
-
     /// <summary>
     /// Sends the batch on the current session until the batch needs no further attempt. This is the callback that Polly retries: if it
     /// throws a <see cref="ZooKeeperException"/>, Polly backs off and calls it again (step 4 in the class remarks).

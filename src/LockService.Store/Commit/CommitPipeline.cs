@@ -25,6 +25,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
 
     private readonly BatchSender _sender;
     private readonly RequestLimit _limit;
+    private readonly BackgroundWork _background;
     private readonly TimeProvider _clock;
     private readonly PipelineState _state;
     private readonly WriteQueue _waiting;
@@ -36,17 +37,25 @@ internal sealed class CommitPipeline : IAsyncDisposable
     private volatile Batch? _inFlight;
     private int _disposed;
 
-    internal CommitPipeline(BatchSender sender, PipelineState state, WriteQueue waiting, RequestLimit limit, TimeProvider clock)
+    internal CommitPipeline(
+        BatchSender sender,
+        PipelineState state,
+        WriteQueue waiting,
+        RequestLimit limit,
+        BackgroundWork background,
+        TimeProvider clock
+    )
     {
         _sender = sender;
         _state = state;
         _waiting = waiting;
         _limit = limit;
+        _background = background;
         _clock = clock;
-        _deadlines = new Alarm(clock, s_tick, Expire);
+        _deadlines = new Alarm(background, "timing out writes", s_tick, Expire);
     }
 
-    internal void Start() => _loop.RunAlways(s_tick, _clock, SendQueuedAsync, _sender.LogRetry);
+    internal void Start() => _loop.RunAlways(_background, "committing writes", s_tick, SendQueuedAsync);
 
     /// <summary>The load, for choosing between pipelines: how full the queue is, and whether a batch is in flight.</summary>
     internal (double Fullness, bool IsBusy) Load => _waiting.Load;

@@ -1,3 +1,4 @@
+using LockService.Store.Background;
 using LockService.Store.Batching;
 using LockService.Store.Instances;
 using LockService.Store.Sessions;
@@ -42,6 +43,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
         BatchSender sender,
         CoordinationOptions options,
         InstanceLifetime lifetime,
+        BackgroundWork background,
         TimeProvider clock
     )
     {
@@ -69,7 +71,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
                 var sequence = new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{first + i}", options.SequenceZnodeVersions);
                 var waiting = new WriteQueue(MaxWaitingWrites / backlogs, MaxWaitingBytes / backlogs);
                 var state = new PipelineState(sequence, recent, _metrics.For(name, waiting));
-                pipelines[i] = new CommitPipeline(sender, state, waiting, limit, clock);
+                pipelines[i] = new CommitPipeline(sender, state, waiting, limit, background, clock);
             }
 
             return pipelines;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
 using LockService.Store.Turns;
@@ -13,6 +14,7 @@ internal sealed class DocumentDirectories(
     IdempotentRequests idempotency,
     CommitPipelines pipelines,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock
 )
 {
@@ -28,6 +30,7 @@ internal sealed class DocumentDirectories(
                 idempotency,
                 pipelines,
                 turns,
+                background,
                 clock
             ));
 }

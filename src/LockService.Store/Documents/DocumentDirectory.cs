@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Store.Idempotency;
@@ -41,6 +42,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     IdempotentRequests idempotency,
     CommitPipelines pipelines,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock
 )
 {
@@ -286,6 +288,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
             reader,
             pipelines,
             turns,
+            background,
             clock,
             _optimisticCreate
         ));

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
@@ -26,9 +27,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
     DocumentReader reader,
     CommitPipelines pipelines,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock,
     OptimisticCreate? optimisticCreate
-) : WriteBatcher<DocumentChange<T>>(MaxWaiting, clock)
+) : WriteBatcher<DocumentChange<T>>(background, MaxWaiting, clock)
 {
     /// <summary>The limit on queued changes, including cancelled ones that have not been removed yet.</summary>
     private const int MaxWaiting = 20_000;

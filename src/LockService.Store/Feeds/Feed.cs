@@ -2,7 +2,6 @@ using LockService.Store.Background;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Feeds;
 
@@ -54,15 +53,10 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     internal Task Live => _live.Task;
 
     /// <summary>Starts watching the directory. Called once, by the <see cref="FeedRegistry{TEvent}"/> that owns the feed.</summary>
-    internal void Start(SessionManager sessions, BatchedReads reads, TimeSpan captureTimeout, TimeProvider clock, ILogger logger)
+    internal void Start(SessionManager sessions, BatchedReads reads, TimeSpan captureTimeout, BackgroundWork background)
     {
-        (_captureTimeout, _clock) = (captureTimeout, clock);
-        _loop.RunAlways(
-            s_retryPause,
-            clock,
-            stop => RunAsync(sessions, reads, stop),
-            reason => BackgroundFailure.Log(logger, LogLevel.Information, "The event feed of a directory was interrupted", reason)
-        );
+        (_captureTimeout, _clock) = (captureTimeout, background.Clock);
+        _loop.RunAlways(background, "following an event feed", s_retryPause, stop => RunAsync(sessions, reads, stop));
     }
 
     public async ValueTask DisposeAsync()

@@ -1,8 +1,8 @@
+using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Feeds;
 
@@ -20,7 +20,7 @@ internal sealed class FeedRegistry<TEvent>(
     InstanceLifetime lifetime,
     CoordinationOptions options,
     TimeProvider clock,
-    ILogger<FeedRegistry<TEvent>> logger
+    BackgroundWork background
 ) : IAsyncDisposable
     where TEvent : CoordinationEvent
 {
@@ -167,7 +167,7 @@ internal sealed class FeedRegistry<TEvent>(
             {
                 entry = new Entry(newFeed());
                 _entries.Add(directory, entry);
-                entry.Feed.Start(sessions, reads, options.StoreDeadline, clock, logger);
+                entry.Feed.Start(sessions, reads, options.StoreDeadline, background);
             }
 
             entry.Listeners++;
@@ -188,8 +188,8 @@ internal sealed class FeedRegistry<TEvent>(
             entry.Listeners--;
             if (entry.Listeners == 0)
             {
-                entry.Departures++;
-                _ = CloseLaterAsync(directory, entry, entry.Departures);
+                int departure = ++entry.Departures;
+                background.Start("closing an unused event feed", () => CloseLaterAsync(directory, entry, departure));
             }
         }
     }

@@ -4,7 +4,6 @@ using LockService.Store.Commit;
 using LockService.Store.Quotas;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Idempotency;
 
@@ -30,7 +29,7 @@ internal sealed class RecordSweeper(
     CommitPipelines pipelines,
     CoordinationOptions options,
     TimeProvider clock,
-    ILogger<RecordSweeper> logger
+    BackgroundWork background
 ) : IAsyncDisposable
 {
     private const int DeletesPerWrite = 500;
@@ -55,12 +54,7 @@ internal sealed class RecordSweeper(
 
     /// <summary>Starts the loop, which sweeps whenever this instance is the elected one.</summary>
     internal void Start(Func<bool> isElected) =>
-        _loop.RunAlways(
-            s_interval,
-            clock,
-            stop => RunAsync(isElected, stop),
-            reason => BackgroundFailure.Log(logger, LogLevel.Information, "Expired idempotency records could not be deleted", reason)
-        );
+        _loop.RunAlways(background, "deleting expired idempotency records", s_interval, stop => RunAsync(isElected, stop));
 
     /// <summary>Runs one sweep. Calls must not overlap.</summary>
     /// <exception cref="CoordinationException">ZooKeeper is unavailable, or another instance has taken over.</exception>

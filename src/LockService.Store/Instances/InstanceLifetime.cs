@@ -20,7 +20,8 @@ internal enum InstanceHealth
 /// A draining instance ends all waits and streams, so that their clients retry at another instance. It drains for good when it shuts down. It
 /// also drains while it stays unready: it then learns of no grant or event, and its waiters would sleep beside a free lock.
 /// </remarks>
-internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<InstanceLifetime> logger) : IAsyncDisposable
+internal sealed partial class InstanceLifetime(BackgroundWork background, TimeProvider clock, ILogger<InstanceLifetime> logger)
+    : IAsyncDisposable
 {
     /// <summary>How long the instance may be unready or slow before its health changes. A leader election in ZooKeeper takes less.</summary>
     private static readonly TimeSpan s_unreadyLimit = TimeSpan.FromSeconds(5);
@@ -74,7 +75,8 @@ internal sealed partial class InstanceLifetime(TimeProvider clock, ILogger<Insta
     internal CancellationToken HealthChanged => Volatile.Read(ref _healthChanged).Token;
 
     /// <summary>Starts to check the instance's readiness and speed.</summary>
-    internal void Start(Func<bool> isReady, Func<bool> isSlow) => _loop.RunEvery(s_checkInterval, clock, _ =>
+    internal void Start(Func<bool> isReady, Func<bool> isSlow) =>
+        _loop.RunEvery(background, "checking the instance's health", s_checkInterval, _ =>
         {
             Check(isReady(), isSlow());
             return Task.CompletedTask;

@@ -16,7 +16,7 @@ namespace LockService.Store.Instances;
 /// </code>
 /// <para>Thread-safe.</para>
 /// </remarks>
-internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, CoordinationOptions options)
+internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, BackgroundWork background, CoordinationOptions options)
 {
     private readonly string _parent = PathOf(options.Root);
     private readonly Lock _gate = new();
@@ -79,7 +79,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
             _own = (client, id, name.Task.MayBeAbandoned());
         }
 
-        _ = CreateAsync(client, id, name);
+        background.Start("creating the session's znode", () => CreateAsync(client, id, name));
         return name.Task;
     }
 
@@ -106,6 +106,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
         catch (Exception e)
         {
             made.SetException(e);
+            throw;
         }
     }
 

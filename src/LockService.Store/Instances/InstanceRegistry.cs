@@ -2,7 +2,6 @@ using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.Store.Sweeping;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Instances;
 
@@ -25,7 +24,7 @@ internal sealed class InstanceRegistry(
     InstanceLiveness liveness,
     CoordinationOptions options,
     TimeProvider clock,
-    ILogger<InstanceRegistry> logger
+    BackgroundWork background
 ) : IAsyncDisposable
 {
     private const string SlowPrefix = "slow-";
@@ -61,11 +60,18 @@ internal sealed class InstanceRegistry(
     internal void Start()
     {
         count.Update(registered: 0);
-        _loop.RunAlways(s_retryPause, clock, RunAsync, reason =>
+        _loop.RunAlways(background, "following the list of instances", s_retryPause, async stop =>
         {
-            _elected = false;
-            _unchangedSince = null;
-            BackgroundFailure.Log(logger, LogLevel.Information, "The instance list could not be read", reason);
+            try
+            {
+                await RunAsync(stop);
+            }
+            catch when (!stop.IsCancellationRequested)
+            {
+                _elected = false;
+                _unchangedSince = null;
+                throw;
+            }
         });
     }
 

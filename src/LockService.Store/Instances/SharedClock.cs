@@ -3,7 +3,6 @@ using System.Text;
 using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Instances;
 
@@ -38,7 +37,7 @@ namespace LockService.Store.Instances;
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>
-internal sealed class SharedClock(SessionManager sessions, CoordinationOptions options, TimeProvider clock, ILogger<SharedClock> logger)
+internal sealed class SharedClock(SessionManager sessions, CoordinationOptions options, TimeProvider clock, BackgroundWork background)
     : IAsyncDisposable
 {
     /// <summary>How far an instance may extrapolate beyond the written value.</summary>
@@ -57,6 +56,8 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
     /// notification, so normally only the elected instance writes.
     /// </summary>
     private const long BackupTickMs = 1_000;
+
+    private const string WorkName = "synchronizing the shared clock";
 
     /// <summary>
     /// Subtracted from this instance's estimate at every read of the znode, so that an instance with a fast clock does not drift ever
@@ -165,13 +166,7 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
 
     /// <summary>Starts the background loop.</summary>
     /// <param name="elected">Returns whether this instance is the elected one, which normally writes the time to the znode.</param>
-    internal void Start(Func<bool> elected) =>
-        _loop.RunAlways(
-            s_retryPause,
-            clock,
-            stop => StepAsync(elected, stop),
-            reason => BackgroundFailure.Log(logger, LogLevel.Information, "The shared clock could not be read or written", reason)
-        );
+    internal void Start(Func<bool> elected) => _loop.RunAlways(background, WorkName, s_retryPause, stop => StepAsync(elected, stop));
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
@@ -191,7 +186,7 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
             // The estimate still has a margin for error, which is dropped after several fast reads. A server that lags behind the leader
             // serves stale reads quickly, so include a sync in the measured round trip to reveal such a lag. The sync need not be awaited,
             // because the read below queues behind it.
-            _ = client.SyncAsync(_path, stop).MayBeAbandoned();
+            background.Start(WorkName, () => client.SyncAsync(_path, stop));
         }
 
         if (await client.WatchDataAsync(_path, stop) is not { } read)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Store.Background;
 using LockService.Store.Requests;
 
 namespace LockService.Store.Quotas;
@@ -7,7 +8,7 @@ namespace LockService.Store.Quotas;
 /// Creates and caches the <see cref="SampledMeter"/>s. Each account (<see cref="StoreAccount"/>) has one meter for each limited quantity:
 /// its data bytes, its idempotency record bytes, and its names of each kind. Thread-safe.
 /// </summary>
-internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, TimeProvider clock)
+internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, BackgroundWork background, TimeProvider clock)
 {
     /// <summary>
     /// The maximum number of cached meters; at this number, the cache is cleared. The bound is needed because every client address can be
@@ -57,6 +58,9 @@ internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, Ti
             _meters.Clear();
         }
 
-        return _meters.GetOrAdd((account, resource), new SampledMeter(samples, samples.DirectoryOf(account, resource), weight, clock));
+        return _meters.GetOrAdd(
+            (account, resource),
+            new SampledMeter(samples, samples.DirectoryOf(account, resource), weight, background, clock)
+        );
     }
 }

@@ -1,3 +1,5 @@
+using LockService.Store.Background;
+
 namespace LockService.Store.Quotas;
 
 /// <summary>
@@ -33,6 +35,8 @@ internal sealed class SampledMeter : UsageMeter
     /// </summary>
     private const int MaxPending = 4_096;
 
+    private const string WorkName = "storing usage samples";
+
     private static readonly TimeSpan s_syncInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -44,6 +48,7 @@ internal sealed class SampledMeter : UsageMeter
     private readonly UsageSamples _samples;
     private readonly string _directory;
     private readonly long _weight;
+    private readonly BackgroundWork _background;
     private readonly TimeProvider _clock;
     private readonly SharedRefresh _sync;
     private readonly Lock _gate = new();
@@ -68,10 +73,11 @@ internal sealed class SampledMeter : UsageMeter
     private bool _isSyncScheduled;
     private bool _isSyncStarted;
 
-    internal SampledMeter(UsageSamples samples, string directory, long weight, TimeProvider clock)
+    internal SampledMeter(UsageSamples samples, string directory, long weight, BackgroundWork background, TimeProvider clock)
     {
         (_samples, _directory, _weight, _clock) = (samples, directory, weight, clock);
-        _sync = new SharedRefresh(SyncAsync);
+        _background = background;
+        _sync = new SharedRefresh(background, SyncAsync);
         _nextSample = RandomPositionIn(interval: 0);
     }
 
@@ -110,12 +116,12 @@ internal sealed class SampledMeter : UsageMeter
 
         if (startsSync)
         {
-            _ = SyncInBackgroundAsync();
+            _background.Start(WorkName, SyncInBackgroundAsync);
         }
 
         if (schedulesSync)
         {
-            _ = SyncLaterAsync();
+            _background.Start(WorkName, SyncLaterAsync);
         }
     }
 
@@ -140,7 +146,7 @@ internal sealed class SampledMeter : UsageMeter
         }
         else if (startsSync)
         {
-            _ = SyncInBackgroundAsync();
+            _background.Start(WorkName, SyncInBackgroundAsync);
         }
     }
 
@@ -213,10 +219,9 @@ internal sealed class SampledMeter : UsageMeter
     }
 
     /// <summary>
-    /// Syncs the meter and ignores a failure. The samples then stay pending, and the account's next write or quota check tries again.
+    /// Syncs the meter and logs a failure. The samples then stay pending, and the account's next write or quota check tries again.
     /// </summary>
-    private async Task TrySyncAsync() =>
-        await _sync.RunAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private Task TrySyncAsync() => _background.RunAsync(WorkName, () => _sync.RunAsync(CancellationToken.None));
 
     private bool NeedsPruneToReject(int count) => count > _countAfterPrune || IsOlder(_prunedAt, s_maxAgeToReject);
 

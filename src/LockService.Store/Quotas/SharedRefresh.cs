@@ -1,9 +1,11 @@
+using LockService.Store.Background;
 using LockService.Store.Batching;
 
 namespace LockService.Store.Quotas;
 
 /// <summary>Runs one refresh at a time. All callers that arrive during a refresh share the next one.</summary>
-internal sealed class SharedRefresh(Func<Task> refresh) : BatchingQueue<SharedRefresh.Request>(capacity: long.MaxValue)
+internal sealed class SharedRefresh(BackgroundWork background, Func<Task> refresh)
+    : BatchingQueue<SharedRefresh.Request>(background, capacity: long.MaxValue)
 {
     /// <summary>Waits for a refresh that starts after this call, and throws its exception if it fails.</summary>
     internal Task RunAsync(CancellationToken cancellationToken)

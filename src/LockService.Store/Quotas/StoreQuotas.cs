@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
@@ -39,6 +40,7 @@ internal sealed class StoreQuotas
     private readonly string _root;
     private readonly Func<long?>? _diskHeadroom;
     private readonly InstanceCount _instances;
+    private readonly BackgroundWork _background;
     private readonly TimeProvider _clock;
     private readonly UsageSamples _samples;
     private readonly AccountMeters _accounts;
@@ -49,17 +51,19 @@ internal sealed class StoreQuotas
         StoreReader store,
         InstanceCount instances,
         CoordinationOptions options,
+        BackgroundWork background,
         TimeProvider clock,
         ILogger<StoreUsage> logger
     )
     {
         (_root, _instances, _clock) = (options.Root, instances, clock);
+        _background = background;
         _diskHeadroom = options.DiskHeadroom;
         Limits = new StoreLimits(options);
-        Usage = new StoreUsage(store, options.Root, clock, logger);
+        Usage = new StoreUsage(store, options.Root, background, clock, logger);
         RecordBudget = new RecordBudgetMonitor(Limits, clock, logger);
         _samples = new UsageSamples(store, options.Root);
-        _accounts = new AccountMeters(_samples, Limits, clock);
+        _accounts = new AccountMeters(_samples, Limits, background, clock);
         _rate = new DataRateLimiter(Limits, instances, clock);
     }
 
@@ -87,7 +91,7 @@ internal sealed class StoreQuotas
     /// <param name="directory">A directory directly below the root.</param>
     /// <param name="cleanup">Deletes the expired entries.</param>
     internal void RegisterCleanup(string directory, Func<CancellationToken, Task> cleanup) =>
-        _cleanups[directory[(_root.Length + 1)..]] = new ThrottledCleanup(cleanup, _clock);
+        _cleanups[directory[(_root.Length + 1)..]] = new ThrottledCleanup(cleanup, _background, _clock);
 
     /// <inheritdoc cref="UsageSamples.SweepAsync"/>
     internal Task SweepAsync(CancellationToken cancellationToken) => _samples.SweepAsync(cancellationToken);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Store.Background;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
@@ -44,10 +45,10 @@ internal sealed partial class StoreUsage
     private string? _statisticsPath;
     private bool _isDenied;
 
-    internal StoreUsage(StoreReader store, string root, TimeProvider clock, ILogger<StoreUsage> logger)
+    internal StoreUsage(StoreReader store, string root, BackgroundWork background, TimeProvider clock, ILogger<StoreUsage> logger)
     {
         (_store, _root, _clock, _logger) = (store, root, clock, logger);
-        _refresh = new SharedRefresh(ReadAsync);
+        _refresh = new SharedRefresh(background, ReadAsync);
         Data = new Meter(this);
         Records = new Meter(this);
     }

@@ -1,5 +1,4 @@
-using LockService.Store.Requests;
-using LockService.ZooKeeper;
+using LockService.Store.Background;
 
 namespace LockService.Store.Quotas;
 
@@ -7,9 +6,10 @@ namespace LockService.Store.Quotas;
 /// Runs a cleanup in the background on demand. Each run is followed by a pause of nine times its duration, so the cleanup runs for at most
 /// a tenth of the time, no matter how often it is triggered.
 /// </summary>
-internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, TimeProvider clock)
+internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, BackgroundWork background, TimeProvider clock)
 {
     private const int PauseFactor = 9;
+    private const string WorkName = "reclaiming storage";
 
     private bool _isBusy;
 
@@ -18,23 +18,16 @@ internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, Ti
     {
         if (!Interlocked.Exchange(ref _isBusy, true))
         {
-            _ = RunAsync();
+            background.Start(WorkName, RunAsync);
         }
     }
 
     private async Task RunAsync()
     {
-        // Do not charge the cleanup's writes to the account of the request that happened to trigger it.
-        StoreAccount.Current = null;
         long started = clock.GetTimestamp();
-        try
-        {
-            await cleanup(CancellationToken.None);
-        }
-        catch (Exception e) when (e is CoordinationException or ZooKeeperException)
-        {
-            // The failure is ignored, because the next request that finds the store full triggers another run.
-        }
+
+        // After a failure, the next request that finds the store full triggers another run.
+        await background.RunAsync(WorkName, () => cleanup(CancellationToken.None));
 
         await Task.Delay(clock.GetElapsedTime(started) * PauseFactor, clock);
         Volatile.Write(ref _isBusy, false);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using LockService.Store.Background;
 using LockService.Store.Batching;
 using LockService.ZooKeeper;
 
@@ -14,8 +15,9 @@ namespace LockService.Store.Reads;
 /// <para>ZooKeeper holds several copies of each response in memory until it is sent. To bound that, identical reads in a batch are merged,
 /// and large bodies go through a separate queue with small batches.</para>
 /// </remarks>
+/// <param name="background">Runs the batches.</param>
 /// <param name="bodiesAtOnce">The maximum number of bodies (large znodes, such as queue messages, of up to 256 KiB) in one request.</param>
-internal sealed class BatchedReads(int bodiesAtOnce = 20)
+internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce = 20)
 {
     /// <summary>
     /// The maximum number of operations in a batch (128 listings), so that one large response does not delay other reads for long.
@@ -95,7 +97,7 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
     internal async Task<NodeData?[]> GetBodiesAsync(ZooKeeperClient client, IEnumerable<string> paths, CancellationToken cancellationToken)
     {
-        SessionQueues queues = _bodyQueues.GetValue(client, of => new SessionQueues(of, bodiesAtOnce));
+        SessionQueues queues = _bodyQueues.GetValue(client, of => new SessionQueues(background, of, bodiesAtOnce));
         NodeData?[][] read = await Task.WhenAll(
             paths
                 .Chunk(bodiesAtOnce)
@@ -116,7 +118,7 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
 
     private static Freshness FreshnessOf(bool latest) => latest ? ReadBarrier.Latest : Freshness.Session;
 
-    private SessionQueues QueuesOf(ZooKeeperClient client) => _queues.GetValue(client, static of => new SessionQueues(of, MaxParts));
+    private SessionQueues QueuesOf(ZooKeeperClient client) => _queues.GetOrAdd(client, static (of, work) => new SessionQueues(work, of, MaxParts), background);
 
     private static async Task<T[]> ReadAsync<T>(
         SessionQueues queues,
@@ -140,12 +142,12 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     }
 
     /// <summary>The reads of one session.</summary>
-    private sealed class SessionQueues(ZooKeeperClient client, int maxParts)
+    private sealed class SessionQueues(BackgroundWork background, ZooKeeperClient client, int maxParts)
     {
         private readonly BatchRouter _router = new();
         private readonly SessionQueue[] _queues =
         [
-            .. Enumerable.Range(0, BatchRouter.Batchers).Select(_ => new SessionQueue(client, maxParts)),
+            .. Enumerable.Range(0, BatchRouter.Batchers).Select(_ => new SessionQueue(background, client, maxParts)),
         ];
 
         internal async Task<ReadBatchResult> ReadAsync(Request request, CancellationToken cancellationToken)
@@ -158,7 +160,7 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
     }
 
     /// <summary>Sends reads in batches, one batch at a time.</summary>
-    private sealed class SessionQueue(ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(capacity: long.MaxValue)
+    private sealed class SessionQueue(BackgroundWork background, ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(background, capacity: long.MaxValue)
     {
         protected override int CountFitting(IEnumerable<Request> waiting)
         {

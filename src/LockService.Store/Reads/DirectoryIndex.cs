@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using LockService.Store.Background;
 using LockService.ZooKeeper;
 
 namespace LockService.Store.Reads;
@@ -50,15 +51,16 @@ internal sealed class DirectoryIndex : IAsyncDisposable
     /// <summary>Starts to load the index.</summary>
     /// <param name="client">A new session, which the index owns.</param>
     /// <param name="directory">The parent znode of the resources.</param>
+    /// <param name="background">Runs the loop that applies the watch events.</param>
     /// <param name="clock">The time source.</param>
-    internal DirectoryIndex(ZooKeeperClient client, string directory, TimeProvider clock)
+    internal DirectoryIndex(ZooKeeperClient client, string directory, BackgroundWork background, TimeProvider clock)
     {
         _client = client;
         _directory = directory;
         _clock = clock;
         _usedAt = clock.GetTimestamp();
         _loaded = LoadAsync();
-        Completion = FollowAsync();
+        Completion = background.RunAsync("indexing a large directory", FollowAsync);
     }
 
     /// <summary>Whether the index has stopped following the directory.</summary>
@@ -139,10 +141,6 @@ internal sealed class DirectoryIndex : IAsyncDisposable
             {
                 await Task.Delay(s_applyInterval, _clock, _stopping.Token);
             }
-        }
-        catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
-        {
-            // Nothing to report here: if loading failed, TrySyncAsync throws the same exception to the requests that use the index.
         }
         finally
         {

@@ -1,3 +1,4 @@
+using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
@@ -7,8 +8,13 @@ namespace LockService.Store.Reads;
 /// Reads the resource names for lists. A small directory is listed for every request, and a large one gets a <see cref="DirectoryIndex"/>
 /// on first use. Both ways are linearizable. Thread-safe.
 /// </summary>
-internal sealed class DirectoryIndexes(SessionManager sessions, BatchedReads reads, CoordinationOptions options, TimeProvider clock)
-    : IAsyncDisposable
+internal sealed class DirectoryIndexes(
+    SessionManager sessions,
+    BatchedReads reads,
+    CoordinationOptions options,
+    BackgroundWork background,
+    TimeProvider clock
+) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
 
@@ -81,9 +87,9 @@ internal sealed class DirectoryIndexes(SessionManager sessions, BatchedReads rea
                 return open;
             }
 
-            var index = new DirectoryIndex(sessions.OpenForLargeReplies(), directory, clock);
+            var index = new DirectoryIndex(sessions.OpenForLargeReplies(), directory, background, clock);
             _running.Add((directory, index));
-            _ = RemoveWhenCompletedAsync(directory, index);
+            background.Start("removing a closed index", () => RemoveWhenCompletedAsync(directory, index));
             return index;
         }
     }

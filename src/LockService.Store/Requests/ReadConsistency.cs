@@ -13,8 +13,7 @@ public static class ReadConsistency
     private static readonly AsyncLocal<bool> s_allowsStale = new();
 
     /// <summary>
-    /// Whether the reads of the current async method, and of the methods that it calls, may be stale. False by default. Work that a request
-    /// starts on behalf of other requests must set it to false.
+    /// Whether the reads of the current async method, and of the methods that it calls, may be stale. False by default.
     /// </summary>
     public static bool AllowsStale
     {

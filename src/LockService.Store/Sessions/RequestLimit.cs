@@ -1,3 +1,4 @@
+using LockService.Store.Background;
 using LockService.ZooKeeper;
 
 namespace LockService.Store.Sessions;
@@ -8,7 +9,7 @@ namespace LockService.Store.Sessions;
 /// lost connection. A client cannot read the setting, so this class measures it on separate sessions. That costs at least one request of
 /// 1 MiB, so it is done only when a large write needs it, and at most once per connection: the setting changes only with a server's restart.
 /// </remarks>
-internal sealed class RequestLimit(SessionManager sessions, CoordinationOptions options, TimeProvider clock)
+internal sealed class RequestLimit(SessionManager sessions, CoordinationOptions options, BackgroundWork background, TimeProvider clock)
 {
     /// <summary>Writes of up to this size are sent without a measurement.</summary>
     internal const int SafeBytes = 64 * 1024;
@@ -40,7 +41,7 @@ internal sealed class RequestLimit(SessionManager sessions, CoordinationOptions 
             if (options.HasEnsemble && _measurement.IsCompleted && client.Status != _measuredOn)
             {
                 _measuredOn = client.Status;
-                _measurement = MeasureAsync(client);
+                _measurement = background.RunAsync("measuring the request size limit", () => MeasureAsync(client));
             }
 
             measurement = _measurement;

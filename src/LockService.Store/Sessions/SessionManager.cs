@@ -66,6 +66,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
         _options = options;
         _clock = clock;
         _logs = logs;
+        Background = new BackgroundWork(clock, logs.CreateLogger<BackgroundWork>()) { IsOutage = () => !IsReady };
         Outages = new OutageHistory(clock);
         _refusals = new RefusalLog(clock, logs.CreateLogger<RefusalLog>());
         _probe = new CommitProbe(options.StoreDeadline, OnProbeChanged, clock);
@@ -79,26 +80,24 @@ internal sealed partial class SessionManager : IAsyncDisposable
         _mayBeReconfigured = options.FollowsReconfiguration;
         _guard = options.HasEnsemble ? new EnsembleGuard(options.Root) : null;
         _current = Open(ClientOptions());
-        _following.RunAlways(s_rejectedPause, clock, FollowAsync, reason => Log.Failed(logs.CreateLogger<SessionManager>(), reason));
+        _following.RunAlways(Background, "replacing an ended session", s_rejectedPause, FollowAsync);
         Layout = CheckLayoutAsync(endLeases, _following.Stopping);
         if (_guard is not null)
         {
             var log = new OutageLog(Outages, Servers, DescribeOutage, clock, logs.CreateLogger<OutageLog>());
-            _reporting.RunEvery(OutageLog.Interval, clock, log.CheckAsync);
-            _monitoring.RunAlways(ServerMonitor.Interval, clock, async stop =>
+            _reporting.RunEvery(Background, "logging outages", OutageLog.Interval, log.CheckAsync);
+            _monitoring.RunAlways(Background, "monitoring the ZooKeeper servers", ServerMonitor.Interval, async stop =>
             {
                 await Servers.CheckAsync(logsChanges: !log.IsReporting, stop);
                 await Task.Delay(ServerMonitor.Interval, clock, stop);
             });
             StartProbing();
-            _supervising.RunAlways(
-                s_checkPause,
-                clock,
-                stop => SuperviseAsync(_guard, stop),
-                reason => Log.Unchecked(logs.CreateLogger<SessionManager>(), reason)
-            );
+            _supervising.RunAlways(Background, "checking the ensemble", s_checkPause, stop => SuperviseAsync(_guard, stop));
         }
     }
+
+    /// <summary>Starts the background work of this instance.</summary>
+    internal BackgroundWork Background { get; }
 
     /// <summary>The current client, which may be disconnected. It is replaced when its session ends.</summary>
     internal ZooKeeperClient Current => _current;
@@ -143,7 +142,9 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     /// <summary>Starts the <see cref="CommitProbe"/>. For a simulated store, a test that needs the probe calls this itself.</summary>
     internal void StartProbing() =>
-        _probing.RunAlways(s_checkPause, _clock, async stop => await _probe.RunAsync(await ConnectedAsync(stop), stop));
+        _probing.RunAlways(Background, "probing commits", s_checkPause, async stop =>
+            await _probe.RunAsync(await ConnectedAsync(stop), stop)
+        );
 
     /// <summary>Waits for a connected client that may be used. If the stored layout is not supported, it waits until it is cancelled.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
@@ -450,9 +451,6 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     private static partial class Log
     {
-        [LoggerMessage(10, LogLevel.Error, "The ZooKeeper session could not be replaced and will be retried: {Reason}")]
-        internal static partial void Failed(ILogger logger, string reason);
-
         [LoggerMessage(11, LogLevel.Information, "A check of the store failed and will be retried: {Reason}")]
         internal static partial void Unchecked(ILogger logger, string reason);
 

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
@@ -24,7 +25,7 @@ internal sealed class SweepErrors
     )
     {
         var errors = new SweepErrors();
-        ExceptionDispatchInfo? firstFailure = null;
+        ExceptionDispatchInfo? failure = null;
         foreach ((string what, Func<Task> run) in steps)
         {
             try
@@ -33,11 +34,15 @@ internal sealed class SweepErrors
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
-                firstFailure ??= ExceptionDispatchInfo.Capture(e);
+                // Only one exception can be thrown, and a failure of the store must not hide a bug.
+                if (failure is null || BackgroundWork.IsBug(e))
+                {
+                    failure = ExceptionDispatchInfo.Capture(e);
+                }
             }
         }
 
-        firstFailure?.Throw();
+        failure?.Throw();
         return errors;
     }
 

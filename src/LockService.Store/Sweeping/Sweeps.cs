@@ -10,7 +10,7 @@ namespace LockService.Store.Sweeping;
 /// Each sweep has a loop of its own. In a common loop, the slowest sweep would set the pace for all, and the lease of a dead instance would
 /// stay until housekeeping had finished.
 /// </remarks>
-internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider clock, ILogger<Sweeps> logger)
+internal sealed partial class Sweeps(CoordinationOptions options, BackgroundWork background, TimeProvider clock, ILogger<Sweeps> logger)
 {
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
@@ -53,13 +53,7 @@ internal sealed partial class Sweeps(CoordinationOptions options, TimeProvider c
         {
             var loop = new BackgroundLoop();
             _loops.Add(loop);
-            string failure = $"The sweep of {sweep.What} ended early";
-            loop.RunAlways(
-                s_retryPause,
-                clock,
-                stop => RunAndWaitAsync(sweep, isElected, stop),
-                reason => BackgroundFailure.Log(logger, LogLevel.Information, failure, reason)
-            );
+            loop.RunAlways(background, $"sweeping {sweep.What}", s_retryPause, stop => RunAndWaitAsync(sweep, isElected, stop));
         }
     }
 

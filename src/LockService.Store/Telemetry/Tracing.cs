@@ -12,8 +12,8 @@ internal static class Tracing
     private static readonly ActivitySource s_source = new("LockService.Recipes");
 
     /// <summary>
-    /// The current activity; null if it is not sampled or has stopped. Stopped activities are excluded because a background loop can
-    /// inherit the activity of a request that finished long ago.
+    /// The current activity; null if it is not sampled or has stopped. Stopped activities are excluded because a read or write can
+    /// outlive the request that started it.
     /// </summary>
     internal static Activity? Caller => Activity.Current is { IsAllDataRequested: true, IsStopped: false } current ? current : null;
 

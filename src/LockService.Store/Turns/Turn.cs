@@ -100,7 +100,7 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
             _ticket = null;
             TurnNotice[] ends = Notices(ticket, TimeSpan.Zero);
             Array.ForEach(ends, turns.Queues.Apply);
-            _ = turns.TrySendAsync(ends);
+            turns.SendInBackground(ends);
         }
     }
 

@@ -3,7 +3,6 @@ using LockService.Store.Commit;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Store.Turns;
 
@@ -29,7 +28,7 @@ internal sealed class TurnTaking : IAsyncDisposable
     private readonly CommitPipelines _pipelines;
     private readonly StoreReader _store;
     private readonly TimeProvider _clock;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly string _directory;
     private readonly BackgroundLoop _loop = new();
 
@@ -39,7 +38,7 @@ internal sealed class TurnTaking : IAsyncDisposable
         StoreReader store,
         CoordinationOptions options,
         TimeProvider clock,
-        ILogger<TurnTaking> logger
+        BackgroundWork background
     )
     {
         _sessions = sessions;
@@ -48,7 +47,7 @@ internal sealed class TurnTaking : IAsyncDisposable
         _clock = clock;
         _directory = $"{options.Root}/turns";
         Queues = new TurnQueues(clock);
-        _logger = logger;
+        _background = background;
     }
 
     internal TurnQueues Queues { get; }
@@ -91,10 +90,10 @@ internal sealed class TurnTaking : IAsyncDisposable
         }
     }
 
-    internal void Start() =>
-        _loop.RunAlways(s_retryPause, _clock, WatchAsync, reason =>
-            BackgroundFailure.Log(_logger, LogLevel.Information, "Could not watch for the turns of other instances; retrying", reason)
-        );
+    /// <summary>Like <see cref="TrySendAsync"/>, without waiting for the result.</summary>
+    internal void SendInBackground(TurnNotice[] notices) => _background.Start("ending a turn", () => TrySendAsync(notices));
+
+    internal void Start() => _loop.RunAlways(_background, "watching the turns of other instances", s_retryPause, WatchAsync);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 

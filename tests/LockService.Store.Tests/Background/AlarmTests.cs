@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using LockService.Store.Background;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Background;
@@ -10,11 +11,13 @@ public sealed class AlarmTests
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(25);
 
+    private readonly FakeLogger<BackgroundWork> _log = new();
+
     [Fact]
     public async Task Callback_runs_once_at_the_earliest_requested_time()
     {
         var turns = new ConcurrentQueue<long>();
-        await using var alarm = new Alarm(TimeProvider.System, s_pause, now =>
+        await using var alarm = NewAlarm(TimeProvider.System, now =>
         {
             turns.Enqueue(now);
             return null;
@@ -34,7 +37,7 @@ public sealed class AlarmTests
     {
         int turns = 0;
         long began = TimeProvider.System.GetTimestamp();
-        await using var alarm = new Alarm(TimeProvider.System, s_pause, now => ++turns < 5 ? now : null);
+        await using var alarm = NewAlarm(TimeProvider.System, now => ++turns < 5 ? now : null);
 
         alarm.SetFor(0);
 
@@ -45,19 +48,13 @@ public sealed class AlarmTests
     [Fact]
     public async Task Exception_is_reported_and_the_callback_runs_again()
     {
-        string? reason = null;
         int turns = 0;
-        await using var alarm = new Alarm(
-            TimeProvider.System,
-            s_pause,
-            _ => ++turns == 1 ? throw new InvalidOperationException("ours") : null,
-            told => reason = told
-        );
+        await using var alarm = NewAlarm(TimeProvider.System, _ => ++turns == 1 ? throw new InvalidOperationException("ours") : null);
 
         alarm.SetFor(0);
 
         await Eventually.TrueAsync("the callback runs again", () => turns == 2);
-        Assert.Contains("ours", reason, StringComparison.Ordinal);
+        Assert.Equal("ours", _log.LatestRecord.Exception?.Message);
     }
 
     /// <summary>The late timer callback must not throw, because an exception in a timer callback would end the process.</summary>
@@ -66,7 +63,7 @@ public sealed class AlarmTests
     {
         var clock = new CallbackClock();
         var ran = new TaskCompletionSource();
-        await using var alarm = new Alarm(clock, s_pause, _ =>
+        await using var alarm = NewAlarm(clock, _ =>
         {
             ran.SetResult();
             return null;
@@ -80,10 +77,12 @@ public sealed class AlarmTests
     [Fact]
     public async Task Run_can_be_scheduled_beyond_the_longest_delay_of_a_timer()
     {
-        await using var alarm = new Alarm(TimeProvider.System, s_pause, _ => null);
+        await using var alarm = NewAlarm(TimeProvider.System, _ => null);
 
         Assert.Null(Record.Exception(() => alarm.SetFor(In(TimeSpan.FromDays(60)))));
     }
+
+    private Alarm NewAlarm(TimeProvider clock, Func<long, long?> work) => new(new BackgroundWork(clock, _log), "testing", s_pause, work);
 
     private static long In(TimeSpan time) => Deadline.After(time, TimeProvider.System).Timestamp;
 

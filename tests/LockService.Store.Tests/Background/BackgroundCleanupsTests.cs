@@ -18,7 +18,7 @@ public sealed class BackgroundCleanupsTests
     public Task Cleanup_is_retried_after_an_outage_but_not_after_unreadable_data() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using var cleanups = new BackgroundCleanups(() => true, cluster.Clock, new FakeLogger<BackgroundCleanups>());
+            await using BackgroundCleanups cleanups = NewCleanups(cluster, () => true);
             int attempts = 0;
 
             cleanups.Run(() => ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new WrongKindException("unreadable"));
@@ -33,7 +33,7 @@ public sealed class BackgroundCleanupsTests
         {
             bool isConnected = false;
             int abandoned = 0;
-            await using var cleanups = new BackgroundCleanups(() => isConnected, cluster.Clock, new FakeLogger<BackgroundCleanups>());
+            await using BackgroundCleanups cleanups = NewCleanups(cluster, () => isConnected);
             cleanups.Run(() => throw new StoreUnavailableException("failure"), () => abandoned++);
 
             await cluster.PassAsync(BackgroundCleanups.RetryLimit * 1.1);
@@ -49,11 +49,18 @@ public sealed class BackgroundCleanupsTests
     public Task Cleanup_that_keeps_failing_stops_when_it_is_disposed() =>
         Scenario.RunAsync(async cluster =>
         {
-            var calls = new BackgroundCleanups(() => false, cluster.Clock, new FakeLogger<BackgroundCleanups>());
+            BackgroundCleanups calls = NewCleanups(cluster, () => false);
             calls.Run(() => throw new StoreUnavailableException("ZooKeeper is unavailable."));
 
             await calls.DisposeAsync();
 
             await Eventually.TrueAsync("the retries have stopped", () => calls.Pending == 0, s_soon);
         });
+
+    private static BackgroundCleanups NewCleanups(VirtualCluster cluster, Func<bool> isConnected) =>
+        new(
+            new BackgroundWork(cluster.Clock, new FakeLogger<BackgroundWork>()) { IsOutage = () => !isConnected() },
+            cluster.Clock,
+            new FakeLogger<BackgroundCleanups>()
+        );
 }

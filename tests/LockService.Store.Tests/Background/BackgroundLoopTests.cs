@@ -1,5 +1,7 @@
 using LockService.Store.Background;
 using LockService.Testing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Background;
@@ -9,13 +11,17 @@ public sealed class BackgroundLoopTests
 {
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(1);
 
+    private readonly FakeLogger<BackgroundWork> _log = new();
+    private readonly BackgroundWork _background;
+
+    public BackgroundLoopTests() => _background = new BackgroundWork(TimeProvider.System, _log);
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Loop_reports_a_failure_and_continues(bool atIntervals)
     {
         var loop = new BackgroundLoop();
-        var reasons = new List<string>();
         var again = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int done = 0;
         Task WorkAsync(CancellationToken stop) =>
@@ -28,35 +34,34 @@ public sealed class BackgroundLoopTests
 
         if (atIntervals)
         {
-            loop.RunEvery(s_moment, TimeProvider.System, WorkAsync, reasons.Add);
+            loop.RunEvery(_background, "testing", s_moment, WorkAsync);
         }
         else
         {
-            loop.RunAlways(s_moment, TimeProvider.System, WorkAsync, reasons.Add);
+            loop.RunAlways(_background, "testing", s_moment, WorkAsync);
         }
 
         await Eventually.CompletesAsync("the work is done again", again.Task);
         await loop.DisposeAsync();
 
-        Assert.Equal("no response", reasons[0]);
-        Assert.Contains(nameof(WorkAsync), reasons[1], StringComparison.Ordinal);
-        Assert.Equal(2, reasons.Count);
+        Assert.Equal([LogLevel.Information, LogLevel.Error], _log.Collector.GetSnapshot().Select(line => line.Level));
     }
 
-    [Fact]
-    public async Task Disposal_waits_for_the_work_and_does_not_report_its_failure()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Disposal_waits_for_the_work_and_reports_its_failure_only_if_it_is_a_bug(bool isBug)
     {
         var loop = new BackgroundLoop();
         var end = new TaskCompletionSource();
-        var reasons = new List<string>();
-        loop.RunAlways(s_moment, TimeProvider.System, _ => end.Task, reasons.Add);
+        loop.RunAlways(_background, "testing", s_moment, _ => end.Task);
 
         Task ending = loop.DisposeAsync().AsTask();
 
         Assert.True(loop.Stopping.IsCancellationRequested);
         Assert.False(ending.IsCompleted);
-        end.SetException(new StoreUnavailableException("closed"));
+        end.SetException(isBug ? new InvalidOperationException("a bug") : new StoreUnavailableException("closed"));
         await Eventually.CompletesAsync("the loop ends", ending);
-        Assert.Empty(reasons);
+        Assert.Equal(isBug ? 1 : 0, _log.Collector.Count);
     }
 }

@@ -1,3 +1,4 @@
+using LockService.Recipes.Testing;
 using LockService.Store.Batching;
 using LockService.Testing;
 using Xunit;
@@ -53,7 +54,7 @@ public sealed class BatchingQueueTests
     }
 
     /// <summary>A queue with batches of three requests, which do not finish until the test allows it.</summary>
-    private sealed class SlowLine() : BatchingQueue<int>(Capacity)
+    private sealed class SlowLine() : BatchingQueue<int>(FakeLogs.UnloggedWork, Capacity)
     {
         internal const int Capacity = 10;
 

@@ -6,7 +6,6 @@ using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Store.Tests.Documents;
@@ -30,12 +29,7 @@ public sealed class RecreatedDocumentTests
             Coordination sweeping = cluster.Start();
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock);
-            await using var frozen = new Coordination(
-                cluster.Options(network),
-                clock,
-                NullLoggerFactory.Instance,
-                runsBackgroundTasks: false
-            );
+            await using var frozen = new Coordination(cluster.Options(network), clock, cluster.NewLogs(), runsBackgroundTasks: false);
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
             clock.Suspend();
@@ -59,7 +53,7 @@ public sealed class RecreatedDocumentTests
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock);
             CoordinationOptions options = cluster.Options(network) with { SessionTimeout = TimeSpan.FromSeconds(4) };
-            await using var frozen = new Coordination(options, clock, NullLoggerFactory.Instance, runsBackgroundTasks: false);
+            await using var frozen = new Coordination(options, clock, cluster.NewLogs(), runsBackgroundTasks: false);
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
             clock.Suspend();

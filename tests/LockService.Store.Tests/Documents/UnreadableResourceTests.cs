@@ -37,7 +37,7 @@ public sealed class UnreadableResourceTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            await using var instance = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
             string path = await StoreAsync(cluster, instance, kind, data);
 
             UnreadableResource listed = Assert.Single(await ListUnreadableAsync(instance, kind));
@@ -80,7 +80,7 @@ public sealed class UnreadableResourceTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            await using var instance = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
             string path = await StoreAsync(cluster, instance, "once-values", "garbage");
 
             await instance.Get<Sweeps>().RunAsync(default);

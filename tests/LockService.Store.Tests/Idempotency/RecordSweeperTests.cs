@@ -5,6 +5,7 @@ using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Idempotency;
@@ -12,7 +13,6 @@ using LockService.Store.Quotas;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static LockService.Store.Tests.Idempotency.KeyedIncrements;
@@ -256,7 +256,7 @@ public sealed class RecordSweeperTests
             instance.Get<CommitPipelines>(),
             instance.Get<CoordinationOptions>(),
             clock,
-            NullLogger<RecordSweeper>.Instance
+            instance.Get<BackgroundWork>()
         );
 
     private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualCluster cluster)

@@ -24,7 +24,14 @@ public sealed class RecordBudgetMonitorTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(cluster.Options() with { ZooKeeperMegabytes = 4 }, cluster.Clock, log.NewFactory());
+            await using var instance = new Coordination(
+                cluster.Options() with
+                {
+                    ZooKeeperMegabytes = 4,
+                },
+                cluster.Clock,
+                cluster.NewLogs(log.NewFactory())
+            );
 
             for (int round = 1; round <= 2; round++)
             {

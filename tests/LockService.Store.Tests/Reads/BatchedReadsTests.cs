@@ -1,3 +1,4 @@
+using LockService.Recipes.Testing;
 using LockService.Store.Batching;
 using LockService.Store.Reads;
 using LockService.Testing;
@@ -9,7 +10,7 @@ namespace LockService.Store.Tests.Reads;
 /// <summary>Tests how <see cref="BatchedReads"/> combines concurrent reads into requests.</summary>
 public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    private readonly BatchedReads _reads = new();
+    private readonly BatchedReads _reads = new(FakeLogs.UnloggedWork);
     private ZooKeeperProxy _proxy = null!;
     private ZooKeeperClient _client = null!;
 

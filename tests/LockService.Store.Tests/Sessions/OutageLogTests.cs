@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes;
 using LockService.Recipes.Testing;
-using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -82,19 +81,6 @@ public sealed class OutageLogTests
                 await log.CheckAsync(default);
             }
         }
-    }
-
-    [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public void Failure_of_background_work_is_logged_only_while_the_instance_is_ready(bool isReady, int lines)
-    {
-        using var logs = new OutageLogFilter(_log.NewFactory(), () => isReady);
-
-        ILogger sweeps = logs.CreateLogger("sweeps");
-        BackgroundFailure.Log(sweeps, LogLevel.Information, "A sweep ended early", "No response");
-
-        Assert.Equal(lines, _log.Count);
     }
 
     [Fact]

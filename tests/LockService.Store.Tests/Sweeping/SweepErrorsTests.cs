@@ -57,7 +57,11 @@ public sealed class SweepErrorsTests
             await gone.DisposeAsync();
 
             var log = new FakeLogCollector();
-            await using var sweeping = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory(typeof(Sweeps).FullName));
+            await using var sweeping = new Coordination(
+                cluster.Options(),
+                cluster.Clock,
+                cluster.NewLogs(log.NewFactory(typeof(Sweeps).FullName))
+            );
             // Wait for two sweeps: the one at start-up, and the next one after the default interval.
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
 

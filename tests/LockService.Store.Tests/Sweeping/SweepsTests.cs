@@ -6,7 +6,6 @@ using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Instances;
 using LockService.Store.Sweeping;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Store.Tests.Sweeping;
@@ -65,12 +64,7 @@ public sealed class SweepsTests
     public Task Orphaned_leases_expire_while_another_sweep_never_finishes() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using var sweeping = new Coordination(
-                cluster.Options(),
-                cluster.Clock,
-                NullLoggerFactory.Instance,
-                runsBackgroundTasks: false
-            );
+            await using var sweeping = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(), runsBackgroundTasks: false);
             sweeping.Get<Sweeps>().Add("a stuck sweep", stop => Task.Delay(Timeout.InfiniteTimeSpan, cluster.Clock, stop));
             sweeping.Lifecycle.StartBackgroundTasks();
             await cluster.PassAsync(TimeSpan.FromSeconds(1));

@@ -9,7 +9,7 @@ namespace LockService.Simulation;
 /// Receives the errors that have an exception, such as a violated invariant. The service survives them, and its clients see at most an
 /// unknown outcome, which every checker must accept.
 /// </param>
-internal sealed class InstanceLog(string who, Journal? journal, Action<string>? onBug = null) : ILoggerFactory, ILogger
+internal sealed class InstanceLog(string who, Journal? journal, Action<string> onBug) : ILoggerFactory, ILoggerProvider, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -31,7 +31,7 @@ internal sealed class InstanceLog(string who, Journal? journal, Action<string>? 
         journal?.Write(who, $"logs {formatter(state, exception)}");
         if (logLevel >= LogLevel.Error && exception is not null)
         {
-            onBug?.Invoke($"{who} logs \"{formatter(state, exception)}\": {exception}");
+            onBug($"{who} logs \"{formatter(state, exception)}\": {exception}");
         }
     }
 

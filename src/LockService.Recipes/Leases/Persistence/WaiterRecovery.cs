@@ -18,6 +18,7 @@ internal sealed class WaiterRecovery(
     CommitPipelines pipelines,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
+    BackgroundWork background,
     TimeProvider clock
 )
 {
@@ -41,7 +42,7 @@ internal sealed class WaiterRecovery(
         {
             if (_scheduled.TryAdd((resource.Path, session), true))
             {
-                _ = RemoveLaterAsync(resource, session);
+                background.Start("removing the waiters of a dead instance", () => RemoveLaterAsync(resource, session));
             }
         }
     }

@@ -43,18 +43,12 @@ internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreReader sto
         string reminder = $"{folder}/{Prefix}{Uri.EscapeDataString(leasePath[options.Root.Length..])}";
         AtomicWrite write = new AtomicWrite(folder, account: null).Create(reminder, default, CreateMode.Persistent).Delete(reminder, -1);
         Deadline deadline = pipelines.NewDeadline();
-        try
+
+        CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+        if (result.Error == ErrorCode.NoNode)
         {
-            CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
-            if (result.Error == ErrorCode.NoNode)
-            {
-                await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
-                await pipelines.CommitAsync(write, deadline, CancellationToken.None);
-            }
-        }
-        catch (CoordinationException)
-        {
-            // Best effort.
+            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
+            await pipelines.CommitAsync(write, deadline, CancellationToken.None);
         }
     }
 }

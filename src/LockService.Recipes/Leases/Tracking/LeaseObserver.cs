@@ -1,10 +1,8 @@
 using LockService.Recipes.Leases.Model;
-using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Tracking;
 
@@ -43,6 +41,8 @@ internal sealed class LeaseObserver : IAsyncDisposable
     /// </summary>
     private const int MaxConcurrentExpiries = 100;
 
+    private const string WorkName = "expiring leases";
+
     /// <summary>The minimum interval between timer callbacks. A lease can end this much after its TTL.</summary>
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(25);
 
@@ -53,7 +53,7 @@ internal sealed class LeaseObserver : IAsyncDisposable
     private readonly SessionManager _sessions;
     private readonly StoreReader _store;
     private readonly ExpiryReminders _reminders;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly Alarm _alarm;
     private readonly FairWorkQueue<TrackedLease> _prioritized;
     private readonly Dictionary<LeaseType, FairWorkQueue<TrackedLease>> _backlogs;
@@ -64,8 +64,7 @@ internal sealed class LeaseObserver : IAsyncDisposable
         SessionManager sessions,
         StoreReader store,
         ExpiryReminders reminders,
-        TimeProvider clock,
-        ILogger<LeaseObserver> logger
+        BackgroundWork background
     )
     {
         _table = table;
@@ -73,13 +72,13 @@ internal sealed class LeaseObserver : IAsyncDisposable
         _sessions = sessions;
         _store = store;
         _reminders = reminders;
-        _logger = logger;
-        _prioritized = new FairWorkQueue<TrackedLease>(MaxConcurrentExpiries, ExpireAsync);
+        _background = background;
+        _prioritized = new FairWorkQueue<TrackedLease>(background, WorkName, MaxConcurrentExpiries, ExpireAsync);
         _backlogs = _handlers.Keys.ToDictionary(
             type => type,
-            _ => new FairWorkQueue<TrackedLease>(MaxConcurrentExpiries, ExpireFromBacklogAsync)
+            _ => new FairWorkQueue<TrackedLease>(background, WorkName, MaxConcurrentExpiries, ExpireFromBacklogAsync)
         );
-        _alarm = new Alarm(clock, s_tick, OnTick, LogFailure);
+        _alarm = new Alarm(background, WorkName, s_tick, OnTick);
     }
 
     /// <summary>Must be called before the first lease is added to the table.</summary>
@@ -117,7 +116,7 @@ internal sealed class LeaseObserver : IAsyncDisposable
         {
             foreach (List<TrackedLease> batch in _table.TakeDue(now, MaxBatchSize))
             {
-                _ = ReadAsync(batch);
+                _background.Start(WorkName, () => ReadAsync(batch));
             }
         }
 
@@ -137,21 +136,27 @@ internal sealed class LeaseObserver : IAsyncDisposable
             leases.ForEach(lease => batch.GetData(lease.Path));
             read = await _store.ReadAsync((client, token) => client.ReadAsync(batch, token), _alarm.Stopping);
         }
-        catch (Exception e) when (e is ZooKeeperException or CoordinationException or OperationCanceledException)
+        catch (Exception e)
         {
-            RetryLater(leases, e.Message);
+            RetryLater(leases, e);
             return;
         }
 
         for (int i = 0; i < leases.Count; i++)
         {
-            if (read.Error(i) is ErrorCode.Ok or ErrorCode.NoNode)
+            try
             {
+                if (read.Error(i) is not (ErrorCode.Ok or ErrorCode.NoNode))
+                {
+                    // Leave out the path, because the name of a lease's znode is not logged.
+                    throw new RequestRejectedException(read.Error(i), path: null);
+                }
+
                 OnRead(leases[i], read.Data(i));
             }
-            else
+            catch (Exception e)
             {
-                RetryLater([leases[i]], $"ZooKeeper rejected the read: {read.Error(i)}.");
+                RetryLater([leases[i]], e);
             }
         }
     }
@@ -173,7 +178,7 @@ internal sealed class LeaseObserver : IAsyncDisposable
                 _backlogs[lease.Type].Enqueue(LeaseResource.PathOf(lease.Path), lease);
                 break;
             case ReadVerdict.Remind:
-                _ = _reminders.SendAsync(lease.Path);
+                _background.Start("sending an expiry reminder", () => _reminders.SendAsync(lease.Path));
                 _table.Reschedule(lease, TimeSpan.Zero);
                 break;
             default:
@@ -202,20 +207,17 @@ internal sealed class LeaseObserver : IAsyncDisposable
         }
         catch (Exception e)
         {
-            // Catch every exception, even one caused by a bug, because a lease that is not rescheduled would never expire.
-            RetryLater([lease], e is ZooKeeperException or CoordinationException or OperationCanceledException ? e.Message : e.ToString());
+            RetryLater([lease], e);
         }
     }
 
-    private void RetryLater(List<TrackedLease> leases, string reason)
+    /// <summary>Handles every exception, even one caused by a bug, because a lease that is not rescheduled would never expire.</summary>
+    private void RetryLater(List<TrackedLease> leases, Exception failure)
     {
+        _background.Report(WorkName, failure, delaysClients: !_alarm.Stopping.IsCancellationRequested);
         if (!_alarm.Stopping.IsCancellationRequested)
         {
-            LogFailure(reason);
             leases.ForEach(lease => _table.Reschedule(lease, s_retryDelay));
         }
     }
-
-    private void LogFailure(string reason) =>
-        BackgroundFailure.Log(_logger, LogLevel.Warning, "Could not expire a lease; retrying", reason);
 }

@@ -2,7 +2,6 @@ using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Tracking;
 
@@ -31,7 +30,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
     private readonly StoreReader _store;
     private readonly PeerCommitMonitor _peers;
     private readonly TimeProvider _clock;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly BackgroundLoop _loop = new();
     private PeerCommitState _state;
     private long _quietSince;
@@ -45,7 +44,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
         StoreReader store,
         PeerCommitMonitor peers,
         TimeProvider clock,
-        ILogger<LeaseRefresh> logger
+        BackgroundWork background
     )
     {
         _table = table;
@@ -53,16 +52,10 @@ internal sealed class LeaseRefresh : IAsyncDisposable
         _store = store;
         _peers = peers;
         _clock = clock;
-        _logger = logger;
+        _background = background;
     }
 
-    internal void Start() =>
-        _loop.RunEvery(
-            s_interval,
-            _clock,
-            stop => RefreshAsync(s_unseen, stop),
-            reason => BackgroundFailure.Log(_logger, LogLevel.Information, "Could not re-read the tracked leases", reason)
-        );
+    internal void Start() => _loop.RunEvery(_background, "re-reading the tracked leases", s_interval, stop => RefreshAsync(s_unseen, stop));
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 

@@ -133,17 +133,17 @@ internal sealed class Acquisition(
             case WaiterTask.TrackHolders:
                 HasQueued = true;
                 _nextCheck = Deadline.After(s_firstCheckDelay, clock);
-                _ = blockers.TrackHoldersAsync(_waiter, _blocking);
+                blockers.TrackHoldersInBackground(_waiter, _blocking);
                 break;
             case WaiterTask.CheckDocument:
                 _nextCheck = Deadline.After(BlockerTracker.CheckInterval, clock);
-                _ = blockers.TrackHoldersAsync(_waiter, known: null);
+                blockers.TrackHoldersInBackground(_waiter, known: null);
                 break;
             case WaiterTask.PublishLiveness:
                 cleanups.Run(PublishPauseAsync);
                 break;
             case WaiterTask.Resynchronize:
-                _ = grantWatcher.ResynchronizeAsync(_waiter);
+                grantWatcher.ResynchronizeInBackground(_waiter);
                 break;
         }
 

@@ -2,7 +2,7 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Tracking;
-using LockService.Store;
+using LockService.Store.Background;
 
 namespace LockService.Recipes.Leases.Waiting;
 
@@ -12,36 +12,33 @@ internal sealed class BlockerTracker(
     LeaseZnodeReader znodes,
     LocalWaiters localWaiters,
     LeaseTable leaseTable,
-    WaiterRecovery recovery
+    WaiterRecovery recovery,
+    BackgroundWork background
 )
 {
     internal static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Tracks the expiry of the leases that block the waiter, in case the instance that tracks them dies. For each resource, only one of
-    /// this instance's waiters does this.
+    /// this instance's waiters does this. After a failure, the next periodic check tries again.
     /// </summary>
     /// <param name="local">The request.</param>
     /// <param name="known">The document, or null to read it and repair what a dead instance has left behind.</param>
-    internal async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
+    internal void TrackHoldersInBackground(LocalWaiter local, LeaseDocument? known)
     {
-        if (!localWaiters.TryBecomeChecker(local))
+        if (localWaiters.TryBecomeChecker(local))
         {
-            return;
+            background.Start("tracking the leases that block a waiter", () => TrackHoldersAsync(local, known));
         }
+    }
 
-        try
+    private async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
+    {
+        IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckDocumentAsync(local.Request));
+        await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
+        foreach (string lease in leases)
         {
-            IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckDocumentAsync(local.Request));
-            await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
-            foreach (string lease in leases)
-            {
-                leaseTable.Prioritize(lease);
-            }
-        }
-        catch (CoordinationException)
-        {
-            // The next periodic check tries again.
+            leaseTable.Prioritize(lease);
         }
     }
 

@@ -5,7 +5,6 @@ using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
@@ -29,7 +28,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
     private readonly LocalWaiters _waiters;
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _clock;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly BackgroundLoop _loop = new();
 
     /// <summary>The creation zxid of each directory at the last read; null if it did not exist.</summary>
@@ -41,7 +40,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
         LocalWaiters waiters,
         CoordinationOptions options,
         TimeProvider clock,
-        ILogger<DeletionWatcher> logger
+        BackgroundWork background
     )
     {
         _sessions = sessions;
@@ -49,13 +48,10 @@ internal sealed class DeletionWatcher : IAsyncDisposable
         _waiters = waiters;
         _options = options;
         _clock = clock;
-        _logger = logger;
+        _background = background;
     }
 
-    internal void Start() =>
-        _loop.RunAlways(s_retryPause, _clock, WatchAsync, reason =>
-            BackgroundFailure.Log(_logger, LogLevel.Information, "Could not watch for deleted directories; retrying", reason)
-        );
+    internal void Start() => _loop.RunAlways(_background, "watching for deleted directories", s_retryPause, WatchAsync);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 

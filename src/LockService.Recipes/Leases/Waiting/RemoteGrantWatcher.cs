@@ -8,7 +8,6 @@ using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
@@ -34,7 +33,7 @@ internal sealed class RemoteGrantWatcher(
     InstanceLiveness liveness,
     CoordinationOptions options,
     TimeProvider clock,
-    ILogger<RemoteGrantWatcher> logger
+    BackgroundWork background
 ) : IAsyncDisposable
 {
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(100);
@@ -45,10 +44,7 @@ internal sealed class RemoteGrantWatcher(
     /// <summary>How many times the watch has been set. It is set at startup, and again after every gap in its events.</summary>
     internal int WatchCount => Volatile.Read(ref _watchCount);
 
-    internal void Start() =>
-        _loop.RunAlways(s_retryPause, clock, RunAsync, reason =>
-            BackgroundFailure.Log(logger, LogLevel.Information, "Could not watch for grants by other instances; retrying", reason)
-        );
+    internal void Start() => _loop.RunAlways(background, "watching for grants by other instances", s_retryPause, RunAsync);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
@@ -57,7 +53,10 @@ internal sealed class RemoteGrantWatcher(
     /// session's ephemeral znode (<see cref="Waiter.Session"/>), so that it is not removed as dead. Retries until it succeeds or the waiter
     /// has left, because nothing else would report a missed grant.
     /// </summary>
-    internal async Task ResynchronizeAsync(LocalWaiter waiter)
+    internal void ResynchronizeInBackground(LocalWaiter waiter) =>
+        background.Start("resynchronizing a waiter", () => ResynchronizeAsync(waiter));
+
+    private async Task ResynchronizeAsync(LocalWaiter waiter)
     {
         CancellationToken stop = _loop.Stopping;
         while (!stop.IsCancellationRequested && localWaiters.Find(waiter.Request.Node) == waiter)
@@ -131,7 +130,7 @@ internal sealed class RemoteGrantWatcher(
             string name = LeaseResource.NameOf(report.Path);
             if (report.Type == WatchEventType.NodeCreated && localWaiters.Find(name) is { } waiter)
             {
-                _ = ReadAfterNoticeAsync(client, waiter, stop);
+                background.Start("reading a grant by another instance", () => ReadAfterNoticeAsync(client, waiter, stop));
             }
             else if (report.Type == WatchEventType.NodeCreated && ExpiryReminders.Parse(options.Root, report.Path) is { } lease)
             {

@@ -132,7 +132,7 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
                 written =>
                 {
                     queue.Invalidate(tail);
-                    _ = removal.RunInBackgroundAsync(tail.Tree);
+                    removal.RunInBackground(tail.Tree);
                 }
             );
         }

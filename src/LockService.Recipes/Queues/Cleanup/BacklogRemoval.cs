@@ -1,5 +1,5 @@
 using LockService.Recipes.Queues.Storage;
-using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
 
@@ -9,21 +9,12 @@ namespace LockService.Recipes.Queues.Cleanup;
 /// Deletes the remaining znodes of a deleted queue, in writes of bounded size. Nothing can be added concurrently, because every write to a
 /// queue fails once the queue is deleted. The next sweep finishes an interrupted removal.
 /// </summary>
-internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipelines)
+internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipelines, BackgroundWork background)
 {
     private const int DeletedAtOnce = 100;
 
-    internal async Task RunInBackgroundAsync(QueueTree tree)
-    {
-        try
-        {
-            await RunAsync(tree, CancellationToken.None);
-        }
-        catch (CoordinationException)
-        {
-            // The next sweep finishes the removal.
-        }
-    }
+    internal void RunInBackground(QueueTree tree) =>
+        background.Start("removing a deleted queue", () => RunAsync(tree, CancellationToken.None));
 
     internal async Task RunAsync(QueueTree tree, CancellationToken cancellationToken)
     {

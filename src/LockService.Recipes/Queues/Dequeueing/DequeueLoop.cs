@@ -2,6 +2,7 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
 using LockService.Store.Turns;
@@ -41,6 +42,7 @@ internal sealed class DequeueLoop(
     MessageLeaser leaser,
     QueueStore store,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock
 )
 {
@@ -49,6 +51,8 @@ internal sealed class DequeueLoop(
     /// writes.
     /// </summary>
     private const int MaxTaken = 90;
+
+    private const string WorkName = "serving dequeues";
 
     /// <summary>
     /// The number of consecutive failed writes after which the loop backs off. If taking turns has not helped by then, the cause is
@@ -117,12 +121,12 @@ internal sealed class DequeueLoop(
             _running = true;
         }
 
-        _watcher ??= new QueueWatcher(queue, inbox, store, clock, IsWanted);
+        _watcher ??= new QueueWatcher(queue, inbox, store, background, clock, IsWanted);
 
         // Start returns true if the queue was not being watched. Changes by other instances may then have been missed, so the loop must
         // re-read the queue.
         _mustRefresh |= _watcher.Start();
-        _ = RunAsync();
+        background.Start(WorkName, RunAsync);
     }
 
     /// <summary>Makes the loop check its requests, because this instance has begun to drain.</summary>
@@ -146,6 +150,7 @@ internal sealed class DequeueLoop(
             }
             catch (Exception e)
             {
+                background.ReportIfBug(WorkName, e);
                 window.Reset();
                 requests.FailAll(e);
             }

@@ -22,7 +22,8 @@ internal sealed class MessageLeaser(
     QueueStore store,
     StoreQuotas quotas,
     SharedClock sharedClock,
-    QueueMetrics metrics
+    QueueMetrics metrics,
+    BackgroundWork background
 )
 {
     /// <summary>The limit on the bodies in one response, in KiB.</summary>
@@ -77,7 +78,7 @@ internal sealed class MessageLeaser(
                     addOrderChecks?.Invoke(write);
                     turn.AddEndTo(write);
                 },
-                onLateCommit: committed => _ = GiveBackAsync(tree, taken),
+                onLateCommit: committed => GiveBackInBackground(tree, taken),
                 CancellationToken.None,
                 tail.Record.PauseVersion
             );
@@ -217,15 +218,18 @@ internal sealed class MessageLeaser(
 
             if (!perRequest.Key.TrySetResult(messages))
             {
-                _ = GiveBackAsync(tree, perRequest);
+                GiveBackInBackground(tree, perRequest);
             }
         }
     }
 
     /// <summary>
     /// Returns the messages of failed requests to the queue without counting the delivery. If a request has an idempotency key, its messages
-    /// stay leased, because the client's retry receives the same leases.
+    /// stay leased, because the client's retry receives the same leases. If the write fails, the messages return when their leases expire.
     /// </summary>
+    private void GiveBackInBackground(QueueTree tree, IEnumerable<TakenMessage> messages) =>
+        background.Start("returning undelivered messages", () => GiveBackAsync(tree, messages));
+
     private async Task GiveBackAsync(QueueTree tree, IEnumerable<TakenMessage> messages)
     {
         DeliveryTransition[] back =
@@ -241,16 +245,9 @@ internal sealed class MessageLeaser(
                 }
             ),
         ];
-        try
+        if (back.Length > 0)
         {
-            if (back.Length > 0)
-            {
-                await deliveries.TryCommitAsync(tree, back, CancellationToken.None);
-            }
-        }
-        catch (CoordinationException)
-        {
-            // The failure is ignored: the leases are tracked, so the messages return to the queue when the leases expire.
+            await deliveries.TryCommitAsync(tree, back, CancellationToken.None);
         }
     }
 }

@@ -1,8 +1,7 @@
-using System.Text.Json;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
-using LockService.Store;
+using LockService.Store.Background;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Dequeueing;
@@ -14,10 +13,20 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// <param name="queue">The queue.</param>
 /// <param name="inbox">Receives the state after every read, or only a signal if the queue does not exist.</param>
 /// <param name="store">Retries the reads.</param>
+/// <param name="background">Runs the loop.</param>
 /// <param name="clock">Times the pauses.</param>
 /// <param name="isWanted">Returns whether the queue must still be watched. No lock is held.</param>
-internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueStore store, TimeProvider clock, Func<bool> isWanted)
+internal sealed class QueueWatcher(
+    CachedQueue queue,
+    QueueInbox inbox,
+    QueueStore store,
+    BackgroundWork background,
+    TimeProvider clock,
+    Func<bool> isWanted
+)
 {
+    private const string WorkName = "watching a queue";
+
     /// <summary>The pause after a watch event, so that many changes of a busy queue share one read.</summary>
     private static readonly TimeSpan s_debounce = TimeSpan.FromMilliseconds(5);
 
@@ -35,7 +44,7 @@ internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueSto
             return false;
         }
 
-        _ = RunAsync();
+        background.Start(WorkName, RunAsync);
         return true;
     }
 
@@ -63,9 +72,10 @@ internal sealed class QueueWatcher(CachedQueue queue, QueueInbox inbox, QueueSto
                 await WaitAsync(watches);
                 await Task.Delay(s_debounce, clock);
             }
-            catch (Exception e) when (e is CoordinationException or ZooKeeperException or JsonException)
+            catch (Exception e)
             {
                 // The dequeue loop reads the queue too, and reports any lasting failure to the requests.
+                background.ReportIfBug(WorkName, e);
                 await Task.Delay(s_checkInterval, clock);
             }
         }

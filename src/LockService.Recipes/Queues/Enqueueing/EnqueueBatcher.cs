@@ -2,6 +2,7 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
 using LockService.Store.Turns;
@@ -21,8 +22,9 @@ internal sealed class EnqueueBatcher(
     QueueCapacity capacity,
     EnqueueWriter writer,
     TurnTaking turns,
+    BackgroundWork background,
     TimeProvider clock
-) : WriteBatcher<PendingEnqueue>(MaxWaitingBytes, clock)
+) : WriteBatcher<PendingEnqueue>(background, MaxWaitingBytes, clock)
 {
     /// <summary>The limit on the memory of all waiting requests, in bytes.</summary>
     private const long MaxWaitingBytes = 64 * 1024 * 1024;

@@ -6,7 +6,6 @@ using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.ZooKeeper;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Queues.Expiry;
 
@@ -35,12 +34,15 @@ internal sealed class DelayTimers : IAsyncDisposable
     /// <summary>The number of znodes to read in one request.</summary>
     private const int ReadAtOnce = 200;
 
+    private const string WorkName = "making delayed messages ready";
+    private const string PruningName = "pruning delay timers";
+
     private readonly QueueStore _store;
     private readonly TransitionWriter _writer;
     private readonly TtlTimers _ttls;
     private readonly SharedClock _sharedClock;
     private readonly TimeProvider _clock;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly Lock _gate = new();
     private readonly PriorityQueue<(string Path, int Version), long> _due = new();
     private readonly ConcurrentDictionary<string, int> _timed = new();
@@ -56,7 +58,7 @@ internal sealed class DelayTimers : IAsyncDisposable
         TtlTimers ttls,
         SharedClock sharedClock,
         TimeProvider clock,
-        ILogger<DelayTimers> logger
+        BackgroundWork background
     )
     {
         _store = store;
@@ -64,9 +66,9 @@ internal sealed class DelayTimers : IAsyncDisposable
         _ttls = ttls;
         _sharedClock = sharedClock;
         _clock = clock;
-        _logger = logger;
-        _elapsed = new FairWorkQueue<ElapsedDelay>(MaxConcurrentEnds, delay => EndAsync(delay.Path, delay.Version));
-        _alarm = new Alarm(clock, s_pause, EndDue, LogFailure);
+        _background = background;
+        _elapsed = new FairWorkQueue<ElapsedDelay>(background, WorkName, MaxConcurrentEnds, delay => EndAsync(delay.Path, delay.Version));
+        _alarm = new Alarm(background, WorkName, s_pause, EndDue);
     }
 
     /// <summary>The number of tracked delays.</summary>
@@ -91,7 +93,7 @@ internal sealed class DelayTimers : IAsyncDisposable
             _pruneAt = int.MaxValue;
         }
 
-        _ = PruneAsync();
+        _background.Start(PruningName, PruneAsync);
     }
 
     /// <summary>Whether any version of the znode is tracked.</summary>
@@ -135,15 +137,11 @@ internal sealed class DelayTimers : IAsyncDisposable
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            LogFailure(e is CoordinationException ? e.Message : e.ToString());
+            _background.Report(WorkName, e, delaysClients: true);
             lock (_gate)
             {
                 Enqueue(path, version, s_retryPause);
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The instance is shutting down.
         }
     }
 
@@ -182,14 +180,10 @@ internal sealed class DelayTimers : IAsyncDisposable
                 NodeData?[] nodes = await _store.GetDataAsync(Array.ConvertAll(chunk, delay => delay.Path), latest: true, _alarm.Stopping);
                 obsolete.UnionWith(chunk.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
             }
-            catch (Exception e) when (e is CoordinationException or ZooKeeperException or OperationCanceledException)
+            catch (Exception e)
             {
-                BackgroundFailure.Log(
-                    _logger,
-                    LogLevel.Debug,
-                    "Some delayed messages could not be read, so this instance keeps their current delay timers",
-                    e.Message
-                );
+                // The timers of this chunk stay.
+                _background.Report(PruningName, e);
             }
         }
 
@@ -218,9 +212,6 @@ internal sealed class DelayTimers : IAsyncDisposable
         _due.Enqueue((path, version), end);
         _alarm.SetFor(end);
     }
-
-    private void LogFailure(string reason) =>
-        BackgroundFailure.Log(_logger, LogLevel.Warning, "Could not make a delayed message ready; retrying", reason);
 
     private sealed record ElapsedDelay(string Path, int Version);
 }

@@ -4,7 +4,6 @@ using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Queues.Expiry;
 
@@ -32,6 +31,8 @@ internal sealed class TtlTimers : IAsyncDisposable
 
     private const int MaxConcurrentSegments = 4;
 
+    private const string WorkName = "deleting expired messages";
+
     /// <summary>
     /// The minimum delay of a timer, so that messages that expire at almost the same time share one read of their segment.
     /// </summary>
@@ -52,7 +53,7 @@ internal sealed class TtlTimers : IAsyncDisposable
     private readonly TransitionWriter _writer;
     private readonly SharedClock _sharedClock;
     private readonly TimeProvider _clock;
-    private readonly ILogger _logger;
+    private readonly BackgroundWork _background;
     private readonly Alarm _alarm;
     private readonly FairWorkQueue<TrackedSegment> _fired;
     private readonly Lock _gate = new();
@@ -66,15 +67,15 @@ internal sealed class TtlTimers : IAsyncDisposable
     /// </summary>
     private readonly PriorityQueue<TrackedSegment, long> _timers = new();
 
-    public TtlTimers(QueueStore store, TransitionWriter writer, SharedClock sharedClock, TimeProvider clock, ILogger<TtlTimers> logger)
+    public TtlTimers(QueueStore store, TransitionWriter writer, SharedClock sharedClock, TimeProvider clock, BackgroundWork background)
     {
         _store = store;
         _writer = writer;
         _sharedClock = sharedClock;
         _clock = clock;
-        _logger = logger;
-        _fired = new FairWorkQueue<TrackedSegment>(MaxConcurrentSegments, ProcessAsync);
-        _alarm = new Alarm(clock, s_minDelay, FireDueTimers);
+        _background = background;
+        _fired = new FairWorkQueue<TrackedSegment>(background, WorkName, MaxConcurrentSegments, ProcessAsync);
+        _alarm = new Alarm(background, WorkName, s_minDelay, FireDueTimers);
     }
 
     /// <summary>The time on the shared clock against which TTLs are checked. See also <see cref="ObserveAsync"/>.</summary>
@@ -217,14 +218,9 @@ internal sealed class TtlTimers : IAsyncDisposable
         {
             await ExpireNowAsync(segment.Tree, segment.Name, _alarm.Stopping);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
-            // The instance is shutting down.
-        }
-        catch (Exception e)
-        {
-            string reason = e is CoordinationException ? e.Message : e.ToString();
-            BackgroundFailure.Log(_logger, LogLevel.Information, "Expired messages could not be deleted yet", reason);
+            _background.Report(WorkName, e);
             SetTimer(segment, s_retryDelay);
         }
     }

@@ -1,3 +1,5 @@
+using LockService.Store.Background;
+
 namespace LockService.Store.Batching.Writes;
 
 /// <summary>A <see cref="BatchingQueue{T}"/> whose requests share writes, but keep their own deadlines and quotas.</summary>
@@ -6,7 +8,8 @@ namespace LockService.Store.Batching.Writes;
 /// ages, and a request that has just arrived must not fail with the oldest one. So if a timed-out attempt is known not to have been
 /// applied, the younger requests are tried again.
 /// </remarks>
-internal abstract class WriteBatcher<T>(long capacity, TimeProvider clock) : BatchingQueue<T>(capacity)
+internal abstract class WriteBatcher<T>(BackgroundWork background, long capacity, TimeProvider clock)
+    : BatchingQueue<T>(background, capacity)
     where T : WriteRequest
 {
     /// <summary>

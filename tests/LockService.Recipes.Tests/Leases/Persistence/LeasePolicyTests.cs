@@ -164,5 +164,6 @@ public sealed class LeasePolicyTests(ZooKeeperFixture zooKeeper) : IClassFixture
             );
 
             Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("l"));
+            Assert.Contains("An exclusive lease has no other lease", Assert.Single(cluster.TakeBugs()), StringComparison.Ordinal);
         });
 }

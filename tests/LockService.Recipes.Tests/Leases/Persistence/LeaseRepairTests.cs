@@ -47,7 +47,7 @@ public sealed class LeaseRepairTests
 
             await LoseAsync(cluster, "x");
             var log = new FakeLogCollector();
-            await using var other = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            await using var other = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
 
             Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), unavailable, unavailable + 2);
             Assert.Single(log.GetSnapshot(), line =>

@@ -4,6 +4,7 @@ using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Store.Instances;
@@ -87,7 +88,7 @@ public sealed class LeaseObserverTests
             await Eventually.TrueAsync("the loss is noticed", () =>
                 instance.Get<SessionManager>().Current.Status.State != SessionState.Connected
             );
-            var logger = new FakeLogger<LeaseObserver>();
+            var logger = new FakeLogger<BackgroundWork>();
             var leases = new LeaseTable(
                 instance.Get<SessionManager>(),
                 instance.Get<SharedClock>(),
@@ -100,8 +101,7 @@ public sealed class LeaseObserverTests
                 instance.Get<SessionManager>(),
                 instance.Get<StoreReader>(),
                 new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreReader>(), instance.Get<CoordinationOptions>()),
-                cluster.Clock,
-                logger
+                new BackgroundWork(cluster.Clock, logger)
             );
             observer.Start();
 

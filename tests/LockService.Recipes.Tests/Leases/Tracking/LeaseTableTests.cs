@@ -4,7 +4,6 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
 using static LockService.Recipes.Tests.Leases.NetworkFaults;
@@ -23,7 +22,7 @@ public sealed class LeaseTableTests
         Scenario.RunAsync(async cluster =>
         {
             var clock = new FaultyClock(cluster.Clock);
-            await using var instance = new Coordination(cluster.Options(), clock, NullLoggerFactory.Instance);
+            await using var instance = new Coordination(cluster.Options(), clock, cluster.NewLogs());
             var ttl = TimeSpan.FromSeconds(2);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
 

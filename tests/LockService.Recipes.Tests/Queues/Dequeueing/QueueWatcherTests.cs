@@ -3,7 +3,10 @@ using LockService.Recipes.Queues.Dequeueing;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Dequeueing;
@@ -77,6 +80,39 @@ public sealed class QueueWatcherTests(ZooKeeperFixture zookeeper) : IClassFixtur
         Assert.False(begun);
     }
 
+    [Fact]
+    public Task Watcher_logs_a_bug_and_keeps_watching() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            var log = new FakeLogger<BackgroundWork>();
+            var inbox = new QueueInbox();
+            int asked = 0;
+
+            // The second call comes while the watcher waits for a change.
+            bool IsWanted() => ++asked == 2 ? throw new InvalidOperationException("Injected.") : asked < 10;
+            CachedQueue queue = instance.Get<LocalQueues>().GetOrAdd("q").Cache;
+            new QueueWatcher(
+                queue,
+                inbox,
+                instance.Get<QueueStore>(),
+                new BackgroundWork(cluster.Clock, log),
+                cluster.Clock,
+                IsWanted
+            ).Start();
+
+            await Eventually.TrueAsync("the bug is logged", () => log.Collector.Count > 0);
+            Assert.Equal("Injected.", log.LatestRecord.Exception?.Message);
+            await Eventually.CompletesAsync("the watcher reads the queue again", inbox.NextSignalAsync());
+        });
+
     private static QueueWatcher NewWatcher(TestInstance instance, QueueInbox inbox, Func<bool> isWanted) =>
-        new(instance.Get<LocalQueues>().GetOrAdd("q").Cache, inbox, instance.Get<QueueStore>(), TimeProvider.System, isWanted);
+        new(
+            instance.Get<LocalQueues>().GetOrAdd("q").Cache,
+            inbox,
+            instance.Get<QueueStore>(),
+            instance.Get<BackgroundWork>(),
+            TimeProvider.System,
+            isWanted
+        );
 }

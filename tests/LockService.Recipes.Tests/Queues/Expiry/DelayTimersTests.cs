@@ -4,7 +4,6 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
@@ -31,7 +30,7 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
                     WallClockError = TimeSpan.FromHours(hours),
                     MonotonicOffset = TimeSpan.FromHours(Math.Abs(hours)),
                 },
-                NullLoggerFactory.Instance
+                cluster.NewLogs()
             );
             await Eventually.TrueAsync("both are there", async () =>
                 await wrong.Queues.GetAsync("q", CancellationToken.None) is null

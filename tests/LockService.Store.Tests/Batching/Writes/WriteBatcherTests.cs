@@ -5,7 +5,6 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Batching.Writes;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Store.Tests.Batching.Writes;
@@ -29,7 +28,7 @@ public sealed class WriteBatcherTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock) { TimersEarlyBy = TimeSpan.FromMilliseconds(timersEarlyMs) };
-            await using var instance = new Coordination(cluster.Options(network), clock, NullLoggerFactory.Instance);
+            await using var instance = new Coordination(cluster.Options(network), clock, cluster.NewLogs());
             await CallAsync();
             network.Stall(TimeSpan.FromSeconds(3.5));
 
@@ -84,7 +83,8 @@ public sealed class WriteBatcherTests
     private sealed class Request(Deadline deadline) : WriteRequest<bool>(deadline, record: null);
 
     /// <summary>Like the real writers, it removes completed requests during an attempt, and keeps the attempt's deadline.</summary>
-    private sealed class StalledBatcher(TimeProvider clock, Deadline stallEnd) : WriteBatcher<Request>(capacity: 2, clock)
+    private sealed class StalledBatcher(TimeProvider clock, Deadline stallEnd)
+        : WriteBatcher<Request>(FakeLogs.UnloggedWork, capacity: 2, clock)
     {
         protected override int CountFitting(IEnumerable<Request> waiting) => waiting.Count();
 

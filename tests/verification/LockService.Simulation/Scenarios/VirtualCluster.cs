@@ -6,12 +6,14 @@ using LockService.Simulation.Network;
 using LockService.Store;
 using LockService.Testing.Histories;
 using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+using Xunit;
 
 namespace LockService.Simulation.Scenarios;
 
 /// <summary>
 /// The environment of a test in virtual time (see <see cref="Scenario"/>): a simulated ZooKeeper server and instances of the service. The
-/// only faults are the ones that the test injects.
+/// only faults are the ones that the test injects. The test fails if an instance logs a bug (see <see cref="InstanceLog"/>).
 /// </summary>
 internal sealed class VirtualCluster
 {
@@ -22,6 +24,8 @@ internal sealed class VirtualCluster
     private readonly Journal? _journal;
     private readonly List<SimulatedSession> _sessions = [];
     private readonly List<Coordination> _started = [];
+    private readonly List<string> _bugs = [];
+    private readonly List<VirtualNetwork> _networks = [];
 
     /// <param name="journal">Receives the journal, or null for none.</param>
     internal VirtualCluster(TextWriter? journal)
@@ -48,7 +52,14 @@ internal sealed class VirtualCluster
 
     private string NextName => $"instance {_started.Count}";
 
-    private InstanceLog NextLogs => new(NextName, _journal);
+    /// <summary>Creates the log for an instance that the test constructs itself.</summary>
+    /// <param name="copy">Also receives the messages. Default: none.</param>
+    internal ILoggerFactory NewLogs(ILoggerFactory? copy = null)
+    {
+        var log = new InstanceLog(NextName, _journal, _bugs.Add);
+        copy?.AddProvider(log);
+        return copy ?? log;
+    }
 
     /// <summary>Makes ZooKeeper's wall clock jump, so that it is wrong by this much. Zero corrects it.</summary>
     internal void SetZooKeeperClockError(TimeSpan error) => _server.Clock.WallClockError = error;
@@ -61,11 +72,24 @@ internal sealed class VirtualCluster
         return _server.Witness.Transactions;
     }
 
+    /// <summary>Returns the bugs that were logged so far, for a test that provokes one. They no longer fail the test.</summary>
+    internal string[] TakeBugs()
+    {
+        string[] bugs = [.. _bugs];
+        _bugs.Clear();
+        return bugs;
+    }
+
     /// <summary>Waits in virtual time.</summary>
     internal Task PassAsync(TimeSpan time) => Task.Delay(time, Clock);
 
-    /// <summary>Creates a network on which the test can inject faults.</summary>
-    internal VirtualNetwork NewNetwork() => new(_scheduler);
+    /// <summary>Creates a network on which the test can inject faults. A fault that never strikes fails the test.</summary>
+    internal VirtualNetwork NewNetwork()
+    {
+        var network = new VirtualNetwork(_scheduler);
+        _networks.Add(network);
+        return network;
+    }
 
     /// <summary>Returns the default settings, for a test that constructs an instance itself.</summary>
     /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
@@ -86,7 +110,7 @@ internal sealed class VirtualCluster
     internal Coordination Start(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
-        var instance = new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs);
+        var instance = new Coordination(change?.Invoke(options) ?? options, Clock, NewLogs());
         _started.Add(instance);
         return instance;
     }
@@ -112,20 +136,32 @@ internal sealed class VirtualCluster
     internal Coordination StartWithoutSweeps(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
-        return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, runsBackgroundTasks: false);
+        return new Coordination(change?.Invoke(options) ?? options, Clock, NewLogs(), runsBackgroundTasks: false);
     }
 
-    internal Task RunAsync(Func<VirtualCluster, Task> scenario) =>
-        _scheduler.RunAsync(async () =>
+    internal async Task RunAsync(Func<VirtualCluster, Task> scenario)
+    {
+        try
         {
-            await scenario(this);
-            foreach (Coordination instance in _started)
+            await _scheduler.RunAsync(async () =>
             {
-                await instance.DisposeAsync();
-            }
+                await scenario(this);
+                Assert.False(_networks.Exists(network => network.IsFaultWaiting), "A fault was set up, but no request has met it.");
+                foreach (Coordination instance in _started)
+                {
+                    await instance.DisposeAsync();
+                }
 
-            await Observer.DisposeAsync();
-        });
+                await Observer.DisposeAsync();
+            });
+        }
+        catch (Exception e) when (_bugs.Count > 0)
+        {
+            _bugs.Add($"The test then failed: {e}");
+        }
+
+        Assert.True(_bugs.Count == 0, string.Join('\n', _bugs));
+    }
 
     private ZooKeeperClient Open(ZooKeeperOptions options, VirtualNetwork network, string name) => new(options, valid =>
         {

@@ -64,7 +64,7 @@ public sealed class ControlTests(ITestOutputHelper output)
 
     /// <summary>The mutants that only the simulation uses, each with the workload that exposes it, or null for any workload.</summary>
     private static IEnumerable<(Mutant Mutant, string? Workload)> Own =>
-        [.. RareMutants.All, .. CombinationMutants.All, .. DocumentMutants.All, .. QueueMutants.All];
+        [.. RareMutants.All, .. CombinationMutants.All, .. DocumentMutants.All, .. QueueMutants.All, .. BackgroundMutants.All];
 
     private static IEnumerable<(Mutant Mutant, string? Workload)> Wanted()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using LockService.Testing;
 
 namespace LockService.Verification.Tests.Faults.Clusters;
@@ -7,14 +8,14 @@ namespace LockService.Verification.Tests.Faults.Clusters;
 /// One instance of the service, with a link to each ZooKeeper server and a link from its clients. The links and their ports stay the same
 /// when the process is restarted.
 /// </summary>
-internal sealed class Instance : IAsyncDisposable
+internal sealed partial class Instance : IAsyncDisposable
 {
     /// <summary>
     /// The ZooKeeper session timeout in fault runs. It is short enough for a fault of a few seconds to expire the session.
     /// </summary>
     internal const int ShortSessionTimeoutMs = 4_000;
 
-    private readonly ConcurrentQueue<string> _violatedInvariants = new();
+    private readonly ConcurrentQueue<string> _bugs = new();
     private ServiceProcess? _process;
 
     /// <param name="number">The instance's zero-based index.</param>
@@ -56,8 +57,8 @@ internal sealed class Instance : IAsyncDisposable
     /// <summary>The current process, or null while the instance is down.</summary>
     internal ServiceProcess? Process => Volatile.Read(ref _process);
 
-    /// <summary>The log lines in which the current process or an earlier one reports a violated invariant.</summary>
-    internal IEnumerable<string> ViolatedInvariants => _violatedInvariants.Concat(ViolatedInvariantsOf(Process));
+    /// <summary>The log lines in which the current process or an earlier one reports a bug.</summary>
+    internal IEnumerable<string> Bugs => _bugs.Concat(BugsOf(Process));
 
     /// <summary>Starts the process and waits until it responds. It may not be ready yet.</summary>
     /// <param name="environment">Additional environment variables, as <c>NAME=value</c>.</param>
@@ -129,10 +130,14 @@ internal sealed class Instance : IAsyncDisposable
     private static HttpClient NewClient(HttpMessageHandler handler, Uri address) =>
         new(handler) { BaseAddress = address, Timeout = TimeSpan.FromSeconds(60) };
 
-    private static string[] ViolatedInvariantsOf(ServiceProcess? process) =>
-        Array.FindAll(process?.Log.Split('\n') ?? [], line =>
-            line.Contains("An invariant of the service is violated", StringComparison.Ordinal)
-        );
+    private static string[] BugsOf(ServiceProcess? process) => [.. BugEntry().Matches(process?.Log ?? "").Select(entry => entry.Value)];
+
+    /// <summary>Matches the log entry of a bug, and the next line, on which a text log has the exception.</summary>
+    [GeneratedRegex(
+        @"^.*(Background work hit a bug|A batch could not be settled|An invariant of the service is violated).*\n?.*",
+        RegexOptions.Multiline
+    )]
+    private static partial Regex BugEntry();
 
     private async Task EndAsync(Func<ServiceProcess, Task> end)
     {
@@ -142,7 +147,7 @@ internal sealed class Instance : IAsyncDisposable
             await using (process)
             {
                 await end(process);
-                Array.ForEach(ViolatedInvariantsOf(process), _violatedInvariants.Enqueue);
+                Array.ForEach(BugsOf(process), _bugs.Enqueue);
             }
         }
     }
