@@ -112,7 +112,11 @@ internal sealed class Lessor(
     /// <returns>Null if the lease has ended or has reached its maximum hold time.</returns>
     internal async Task<LeaseGrant?> RenewAsync(Lease? lease, RenewTerms terms, CancellationToken cancellationToken)
     {
-        AcquireOptions.ThrowIfInvalidTtl(terms.Ttl ?? TimeSpan.FromSeconds(30));
+        if (terms.Ttl is { } ttl)
+        {
+            AcquireOptions.ThrowIfInvalidTtl(ttl);
+        }
+
         return lease is null ? null : await renewer.RenewAsync(lease, terms, NewDeadline(), cancellationToken);
     }
 

@@ -297,6 +297,12 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>
+    /// Returns a copy, so that the document is written although a decision has changed nothing. A decision that returns the same object
+    /// causes no write.
+    /// </summary>
+    internal LeaseDocument ForceWrite() => this with { };
+
+    /// <summary>
     /// Pauses and resumes as many waiters as fit into the pending write, and leaves the rest in <see cref="UnsavedPauses"/>. Returns the
     /// same object if nothing changes.
     /// </summary>

@@ -57,7 +57,7 @@ internal static class Admission
         if (IsNextAfterPauses(next, request.Node))
         {
             // A rejection would be false, because nothing holds the resource. Store further pauses, and decide again in the next write.
-            return (WaiterEvent.Contended, document with { });
+            return (WaiterEvent.Contended, document.ForceWrite());
         }
 
         // A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then be removed, or it could be
