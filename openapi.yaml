@@ -581,7 +581,7 @@ paths:
       tags:
         - Locks
       summary: Watch a lock
-      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.'
+      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.'
       operationId: listenToLock
       parameters:
         - $ref: '#/components/parameters/name-in-locks'
@@ -839,7 +839,7 @@ paths:
       tags:
         - Leases
       summary: Watch a lease
-      description: 'Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.'
+      description: 'Streams one server-sent event that says how the lease ended: `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.'
       operationId: listenToLease
       parameters:
         - $ref: '#/components/parameters/leaseId'
@@ -850,7 +850,7 @@ paths:
             text/event-stream:
               schema:
                 type: string
-              example: "event: expiring-soon\nid: 5f0c1a7e90b2-19\ndata: {\"name\":\"report\",\"owner\":\"billing-7\",\"mode\":\"exclusive\",\"fencingToken\":4294967338,\"remainingMs\":9900}\n\n"
+              example: "event: expired\nid: 5f0c1a7e90b2-19\ndata: {\"name\":\"report\",\"owner\":\"billing-7\",\"mode\":\"exclusive\",\"fencingToken\":4294967338}\n\n"
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2273,7 +2273,7 @@ paths:
       tags:
         - Semaphores
       summary: Watch a semaphore
-      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.'
+      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.'
       operationId: listenToSemaphore
       parameters:
         - $ref: '#/components/parameters/name-in-semaphores'

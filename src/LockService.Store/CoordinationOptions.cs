@@ -89,9 +89,6 @@ public sealed record CoordinationOptions
     /// </summary>
     public IReadOnlyList<string> MetricNames { get; init; } = [];
 
-    /// <summary>The remaining percentage of its TTL at which a lease is reported as expiring soon. Default 33, range 1 to 90.</summary>
-    public int ExpiringSoonPercent { get; init; } = 33;
-
     /// <summary>
     /// The interval of the background sweeps. It bounds how late a lease expires if no instance tracks it. Default 1 min, range 1 s to 1 h.
     /// </summary>
@@ -160,7 +157,6 @@ public sealed record CoordinationOptions
         }
 
         ThrowIfOutside(MaxWaiters, 1, 10_000, nameof(MaxWaiters));
-        ThrowIfOutside(ExpiringSoonPercent, 1, 90, nameof(ExpiringSoonPercent));
         ThrowIfOutside(SweepInterval, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), nameof(SweepInterval));
         ThrowIfOutside(IdempotencyRetention, TimeSpan.FromSeconds(1), TimeSpan.FromHours(24), nameof(IdempotencyRetention));
     }

@@ -1,9 +1,9 @@
 namespace LockService.Api.Tests;
 
-/// <summary>A monotonic clock that a test can stop, so that a short lease ages only by the steps that the test chooses.</summary>
+/// <summary>A monotonic clock that a test can stop, so that a short lease does not age.</summary>
 /// <remarks>
 /// Timers and the wall clock keep running in real time, so the service's background loops and its store deadline work as usual. The service
-/// compares timestamps when a timer fires and sets the timer again if it was early, so it notices a step within the lease's TTL.
+/// compares timestamps when a timer fires and sets the timer again if it was early, so a lease expires only after the clock has resumed.
 /// </remarks>
 internal sealed class StoppableClock : TimeProvider
 {
@@ -24,15 +24,6 @@ internal sealed class StoppableClock : TimeProvider
         lock (_gate)
         {
             _stoppedAt = GetTimestamp();
-        }
-    }
-
-    /// <summary>Moves the stopped clock forward.</summary>
-    internal void Advance(TimeSpan step)
-    {
-        lock (_gate)
-        {
-            _stoppedAt = _stoppedAt!.Value + (long)(step.TotalSeconds * TimestampFrequency);
         }
     }
 

@@ -217,7 +217,7 @@ export interface paths {
         };
         /**
          * Watch a lock
-         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.
+         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.
          */
         get: operations["listenToLock"];
         put?: never;
@@ -337,7 +337,7 @@ export interface paths {
         };
         /**
          * Watch a lease
-         * @description Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
+         * @description Streams one server-sent event that says how the lease ended: `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
          */
         get: operations["listenToLease"];
         put?: never;
@@ -749,7 +749,7 @@ export interface paths {
         };
         /**
          * Watch a semaphore
-         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.
+         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for waiters that give up.
          */
         get: operations["listenToSemaphore"];
         put?: never;
@@ -4955,9 +4955,9 @@ export interface operations {
                 };
                 content: {
                     /**
-                     * @example event: expiring-soon
+                     * @example event: expired
                      *     id: 5f0c1a7e90b2-19
-                     *     data: {"name":"report","owner":"billing-7","mode":"exclusive","fencingToken":4294967338,"remainingMs":9900}
+                     *     data: {"name":"report","owner":"billing-7","mode":"exclusive","fencingToken":4294967338}
                      */
                     "text/event-stream": string;
                 };

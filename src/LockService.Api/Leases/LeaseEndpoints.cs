@@ -100,7 +100,7 @@ internal static class LeaseEndpoints
 
     /// <summary>Watch a lease</summary>
     /// <remarks>
-    /// Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`,
+    /// Streams one server-sent event that says how the lease ended: `released`, `expired` or `revoked`,
     /// which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
     /// </remarks>
     private static async Task<Results<EventStream, LeaseLost>> ListenAsync(

@@ -31,9 +31,9 @@ internal static class LeaseExamples
 
                 """,
             ["listenToLease"] = """
-                event: expiring-soon
+                event: expired
                 id: 5f0c1a7e90b2-19
-                data: {"name":"report","owner":"billing-7","mode":"exclusive","fencingToken":4294967338,"remainingMs":9900}
+                data: {"name":"report","owner":"billing-7","mode":"exclusive","fencingToken":4294967338}
 
 
                 """,

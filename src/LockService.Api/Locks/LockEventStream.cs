@@ -19,7 +19,6 @@ internal static class LockEventStream
             LeaseEventType.Queued => "queued",
             LeaseEventType.Acquired => "acquired",
             LeaseEventType.Renewed => "renewed",
-            LeaseEventType.ExpiringSoon => "expiring-soon",
             LeaseEventType.Released => "released",
             LeaseEventType.Expired => "expired",
             LeaseEventType.Revoked => "revoked",

@@ -48,10 +48,6 @@ internal sealed partial class StoreOptions : IValidatableObject
     [Range(100, 60_000)]
     public int StoreDeadlineMs { get; set; } = (int)s_defaults.StoreDeadline.TotalMilliseconds;
 
-    /// <summary>The percentage of a lease's TTL that remains when the <c>expiring-soon</c> event is sent. Default: 33.</summary>
-    [Range(1, 90)]
-    public int ExpiringSoonPercent { get; set; } = s_defaults.ExpiringSoonPercent;
-
     /// <summary>How often the service looks for leases whose expiry no instance tracks. Default: 1 min.</summary>
     [Range(1_000, 3_600_000)]
     public int SweepIntervalMs { get; set; } = (int)s_defaults.SweepInterval.TotalMilliseconds;
@@ -107,7 +103,6 @@ internal sealed partial class StoreOptions : IValidatableObject
             MetricNames = Setting.Split(MetricNames),
             SessionTimeout = TimeSpan.FromMilliseconds(SessionTimeoutMs),
             StoreDeadline = TimeSpan.FromMilliseconds(StoreDeadlineMs),
-            ExpiringSoonPercent = ExpiringSoonPercent,
             SweepInterval = TimeSpan.FromMilliseconds(SweepIntervalMs),
             IdempotencyRetention = TimeSpan.FromMilliseconds(IdempotencyRetentionMs),
         };

@@ -11,6 +11,6 @@ namespace LockService.Contracts.Locks;
 /// <param name="Mode">The lock mode: `exclusive` or `shared`.</param>
 /// <param name="FencingToken">The holder's fencing token.</param>
 /// <param name="RemainingMs">
-/// The approximate time left on the lease, in milliseconds. Present in `acquired`, `renewed` and `expiring-soon` events.
+/// The approximate time left on the lease, in milliseconds. Present in `acquired` and `renewed` events.
 /// </param>
 public sealed record LockEventReply([property: Required] string Name, string? Owner, LockMode? Mode, long? FencingToken, long? RemainingMs);

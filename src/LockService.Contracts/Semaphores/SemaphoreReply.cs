@@ -67,7 +67,7 @@ public sealed record SemaphoreListReply(
 /// <param name="Permits">The number of permits held or requested.</param>
 /// <param name="FencingToken">The holder's fencing token.</param>
 /// <param name="RemainingMs">
-/// The approximate time left on the lease, in milliseconds. Present in `acquired`, `renewed` and `expiring-soon` events.
+/// The approximate time left on the lease, in milliseconds. Present in `acquired` and `renewed` events.
 /// </param>
 public sealed record SemaphoreEventReply(
     [property: Required] string Name,

@@ -54,6 +54,4 @@ internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory
             Log.Append(new ConfigEvent(state is null ? ConfigEventType.Removed : ConfigEventType.Set, key) { State = state, Tag = zxid });
         }
     }
-
-    protected override TimeSpan? EmitDueEvents() => null;
 }

@@ -63,7 +63,7 @@ internal sealed class AssignmentDispatcher(
     private Task<AssignmentResult> LongPollAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
         feeds.WaitUntilAsync(
             lease.Resource.Path,
-            () => new MemberFeed(leaseTable, clock, lease.Resource) { ReportsAssignmentChanges = true },
+            () => new MemberFeed(leaseTable, lease.Resource) { ReportsAssignmentChanges = true },
             token => AssignOnceAsync(lease, options, token),
             result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
             options.Wait,

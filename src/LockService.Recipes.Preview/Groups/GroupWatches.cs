@@ -5,13 +5,7 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Long polls and event streams of a group's members. Thread-safe.</summary>
-internal sealed class GroupWatches(
-    GroupStateReads stateReads,
-    OverdueLeases overdue,
-    LeaseTable leaseTable,
-    FeedRegistry<GroupEvent> feeds,
-    TimeProvider clock
-)
+internal sealed class GroupWatches(GroupStateReads stateReads, OverdueLeases overdue, LeaseTable leaseTable, FeedRegistry<GroupEvent> feeds)
 {
     /// <inheritdoc cref="GroupRecipe.GetAsync"/>
     internal Task<GroupState> GetAsync(LeaseResource group, GroupCondition condition, CancellationToken cancellationToken)
@@ -19,7 +13,7 @@ internal sealed class GroupWatches(
         ArgumentNullException.ThrowIfNull(condition);
         return feeds.WaitUntilAsync(
             group.Path,
-            () => new MemberFeed(leaseTable, clock, group),
+            () => new MemberFeed(leaseTable, group),
             token => ReadAsync(group, token),
             condition.IsMetBy,
             condition.Wait,
@@ -32,7 +26,7 @@ internal sealed class GroupWatches(
     {
         return await feeds.SubscribeAsync(
             group.Path,
-            () => new MemberFeed(leaseTable, clock, group),
+            () => new MemberFeed(leaseTable, group),
             ReadSnapshotAsync,
             lastEventId,
             cancellationToken

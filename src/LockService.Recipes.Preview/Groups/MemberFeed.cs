@@ -12,7 +12,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// Turns changes of a group's member znodes into <see cref="GroupEvent"/>s. Lease znodes are ignored, because they change with every
 /// renewal and are replaced by a rejoin. Not thread-safe; the base class serializes calls.
 /// </summary>
-internal sealed class MemberFeed(LeaseTable leaseTable, TimeProvider clock, LeaseResource group) : Feed<GroupEvent>(group.Path)
+internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : Feed<GroupEvent>(group.Path)
 {
     /// <summary>The published state of each member, by the name of its member znode.</summary>
     private readonly Dictionary<string, (MemberRecord Record, long Zxid)> _members = [];
@@ -22,8 +22,6 @@ internal sealed class MemberFeed(LeaseTable leaseTable, TimeProvider clock, Leas
     /// <see cref="LeaseEndNotice"/> just before the deletion, which is then published as an expiry instead of a departure.
     /// </summary>
     private readonly HashSet<string> _expired = [];
-
-    private Deadline _nextPrioritization;
 
     /// <summary>Whether the feed also publishes <see cref="GroupEventType.AssignmentChanged"/>.</summary>
     internal bool ReportsAssignmentChanges { get; init; }
@@ -95,22 +93,15 @@ internal sealed class MemberFeed(LeaseTable leaseTable, TimeProvider clock, Leas
     }
 
     /// <summary>
-    /// Publishes no events. The base class calls this method at least every 5 s, and this feed uses the calls to tell the
-    /// <see cref="LeaseTable"/> that clients are watching the members' leases. If many leases expire at once, this instance ends these
-    /// leases first, so subscribers learn of an expiry promptly.
+    /// Tells the <see cref="LeaseTable"/> that clients are still watching the members' leases. If many leases expire at once, this instance
+    /// ends these leases first, so subscribers learn of an expiry promptly.
     /// </summary>
-    protected override TimeSpan? EmitDueEvents()
+    protected override void OnTick()
     {
-        if (_nextPrioritization.HasPassed(clock))
+        foreach ((MemberRecord record, _) in _members.Values)
         {
-            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
-            foreach ((MemberRecord record, _) in _members.Values)
-            {
-                leaseTable.Prioritize(group.Child(record.Lease));
-            }
+            leaseTable.Prioritize(group.Child(record.Lease));
         }
-
-        return null;
     }
 
     private GroupMember ToMember(string node, MemberRecord record) =>

@@ -23,7 +23,7 @@ public sealed record LeaseEvent(LeaseEventType Type, string Name) : Coordination
     /// <summary>The holder's fencing token; null if the event is not about a lease.</summary>
     public long? FencingToken { get; init; }
 
-    /// <summary>The lease's approximate remaining time. Set for grants, renewals and <see cref="LeaseEventType.ExpiringSoon"/>.</summary>
+    /// <summary>The lease's approximate remaining time. Set for grants and renewals.</summary>
     public TimeSpan? Remaining { get; init; }
 
     /// <summary>The whole state of the resource; only for <see cref="LeaseEventType.Resync"/>.</summary>
@@ -58,9 +58,6 @@ public enum LeaseEventType
 
     /// <summary>A lease was renewed.</summary>
     Renewed,
-
-    /// <summary>A lease is close to its expiry; see <see cref="CoordinationOptions.ExpiringSoonPercent"/>.</summary>
-    ExpiringSoon,
 
     /// <summary>A holder has released its lease.</summary>
     Released,

@@ -187,7 +187,7 @@ internal sealed class LockRecipe(
         feeds.SubscribeAsync(leases.Resource(name), next => next, lastEventId, cancellationToken);
 
     /// <summary>
-    /// Subscribes to the events of one lease: <see cref="LeaseEventType.ExpiringSoon"/>, and its end as the last event. If this instance
+    /// Subscribes to the end of one lease, which is the only event. If this instance
     /// missed how the lease ended, it reports <see cref="LeaseEventType.Expired"/>. Dispose the subscription to stop.
     /// </summary>
     /// <returns>Null if the lease has ended or never existed.</returns>
@@ -211,10 +211,7 @@ internal sealed class LockRecipe(
             {
                 return new Subscription<LeaseEvent>(listener, PresentAsync, from)
                 {
-                    IsWanted = next =>
-                        next.IsResync
-                            ? next.Lease is null || next.Lease == node
-                            : next.Lease == node && (IsEnd(next) || next.Type == LeaseEventType.ExpiringSoon),
+                    IsWanted = next => next.IsResync ? next.Lease is null || next.Lease == node : next.Lease == node && IsEnd(next),
                     IsLast = IsEnd,
                 };
             }

@@ -85,7 +85,7 @@ public sealed record SemaphoreEvent(LeaseEventType Type, string Name) : Coordina
     /// <summary>The holder's token.</summary>
     public long? FencingToken { get; init; }
 
-    /// <summary>The approximate remaining TTL, for grants, renewals and <see cref="LeaseEventType.ExpiringSoon"/>.</summary>
+    /// <summary>The approximate remaining TTL, for grants and renewals.</summary>
     public TimeSpan? Remaining { get; init; }
 
     /// <summary>The whole state; only for <see cref="LeaseEventType.Resync"/>.</summary>

@@ -21,8 +21,6 @@ internal sealed class DocumentFeed(string path) : Feed<DocumentEvent>(path)
         Reset(nodes);
         Log.Append(new DocumentEvent(false));
     }
-
-    protected override TimeSpan? EmitDueEvents() => null;
 }
 
 /// <summary>A document has changed, or may have.</summary>

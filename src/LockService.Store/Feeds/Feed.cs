@@ -30,12 +30,7 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     private const int MaxReports = 200;
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_longestTimer = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// The minimum wait of the loop. Timers round down to whole milliseconds, so a shorter wait would make the loop spin.
-    /// </summary>
-    private static readonly TimeSpan s_shortestTimer = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan s_tickInterval = TimeSpan.FromSeconds(5);
 
     private readonly BackgroundLoop _loop = new();
     private readonly TaskCompletionSource _live = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -125,9 +120,8 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     /// <param name="nodes">The current data of the znodes in this batch of events. Deleted znodes are absent.</param>
     protected abstract void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes);
 
-    /// <summary>Publishes the events that depend only on time, such as a warning that a lease expires soon.</summary>
-    /// <returns>The time until the next such event; null if none is scheduled.</returns>
-    protected abstract TimeSpan? EmitDueEvents();
+    /// <summary>Called every 5 to 10 s, whether or not the directory changes. Does nothing by default.</summary>
+    protected virtual void OnTick() { }
 
     private async Task RunAsync(SessionManager sessions, BatchedReads reads, CancellationToken stop)
     {
@@ -150,6 +144,7 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     {
         Task<bool> readable = Task.FromResult(true);
         Task wakeUp = Task.CompletedTask;
+        Deadline nextTick = Deadline.After(TimeSpan.Zero, _clock);
         while (!readable.IsCompleted || await readable)
         {
             Action[] captures = TakeCaptures(out Task captureRequested);
@@ -179,12 +174,15 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
             }
 
             Array.ForEach(captures, capture => capture());
-            TimeSpan left = EmitDueEvents() is { } due && due < s_longestTimer ? due : s_longestTimer;
+            if (nextTick.HasPassed(_clock))
+            {
+                nextTick = Deadline.After(s_tickInterval, _clock);
+                OnTick();
+            }
+
             readable = readable.IsCompleted ? watch.WaitToReadAsync(_loop.Stopping).AsTask() : readable;
             wakeUp = wakeUp.IsCompleted ? Task.WhenAny(readable, captureRequested) : wakeUp;
-            await wakeUp
-                .WaitAsync(left > s_shortestTimer ? left : s_shortestTimer, _clock)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await wakeUp.WaitAsync(s_tickInterval, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -7,7 +7,7 @@ namespace LockService.Api.Tests.Locks;
 /// <summary>Events of locks and leases as server-sent events.</summary>
 /// <remarks>
 /// Each test starts with the service's clock stopped. In real time, a slow machine would change the events: the service renews a grant that
-/// is slow to return, and a short lease can expire before its warning is sent.
+/// is slow to return, and a short lease can expire before its stream is open.
 /// </remarks>
 public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTests.Fixture>, IDisposable
 {
@@ -66,8 +66,6 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
 
         // The second holder does not renew.
         await waiting;
-        _clock.Advance(TimeSpan.FromMilliseconds(400));
-        Assert.Equal("expiring-soon", (await events.NextAsync()).Event);
         _clock.Resume();
         ReceivedEvent expired = await events.NextAsync();
         Assert.Equal(("expired", "second"), (expired.Event, (string)expired.Data["owner"]!));
@@ -99,18 +97,12 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
     }
 
     [Fact]
-    public async Task Lease_stream_reports_expiring_soon_and_how_the_lease_ended()
+    public async Task Lease_stream_reports_only_how_the_lease_ended()
     {
         Response held = await AcquireAsync("""{"ttlMs":600}""");
         using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
 
-        _clock.Advance(TimeSpan.FromMilliseconds(450));
-        ReceivedEvent soon = await events.NextAsync();
-        Assert.Equal("expiring-soon", soon.Event);
-        Assert.InRange((long)soon.Data["remainingMs"]!, 1, 200);
         await PostAsync("renew", held);
-        _clock.Advance(TimeSpan.FromMilliseconds(450));
-        Assert.Equal("expiring-soon", (await events.NextAsync()).Event);
         _clock.Resume();
         Assert.Equal("expired", (await events.NextAsync()).Event);
         Assert.Null(await events.TryNextAsync());

@@ -155,6 +155,5 @@ const tones = {
   revoked: "bad",
   lost: "bad",
   removed: "bad",
-  "expiring-soon": "bad",
   "dead-lettered": "bad",
 };

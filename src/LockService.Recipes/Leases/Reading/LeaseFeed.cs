@@ -1,7 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
-using LockService.Store;
 using LockService.Store.Feeds;
 using LockService.ZooKeeper;
 
@@ -19,8 +18,6 @@ internal sealed class LeaseFeed<TEvent>(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
     LeaseTable leaseTable,
-    CoordinationOptions options,
-    TimeProvider clock,
     LeaseResource resource,
     Func<LeaseEvent, TEvent?> translate
 ) : Feed<TEvent>(resource.Path)
@@ -31,7 +28,6 @@ internal sealed class LeaseFeed<TEvent>(
     private HashSet<string> _waiting = [];
     private LeaseDocument _document = LeaseDocument.Empty;
     private LeaseDocument _loaded = LeaseDocument.Empty;
-    private Deadline _nextPrioritization;
 
     protected override TEvent Resync => translate(new LeaseEvent(LeaseEventType.Resync, resource.Name))!;
 
@@ -111,30 +107,16 @@ internal sealed class LeaseFeed<TEvent>(
         }
     }
 
-    /// <summary>Publishes the expiring-soon events that are due, and returns the time until the next one.</summary>
-    protected override TimeSpan? EmitDueEvents()
+    /// <summary>
+    /// Subscribers are waiting for these leases to end, so have them expired before other expired leases. That priority lapses unless it
+    /// is refreshed.
+    /// </summary>
+    protected override void OnTick()
     {
-        // Subscribers are waiting for these leases to end, so have them expired before other expired leases. That priority lapses unless it
-        // is refreshed; this method runs at least every 5 s, which is often enough.
-        if (_nextPrioritization.HasPassed(clock))
+        foreach (string lease in _known.Keys)
         {
-            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
-            foreach (string lease in _known.Keys)
-            {
-                leaseTable.Prioritize(resource.Child(lease));
-            }
+            leaseTable.Prioritize(resource.Child(lease));
         }
-
-        foreach ((KnownLease known, TimeSpan left) in PendingWarnings().ToArray())
-        {
-            if (left <= TimeSpan.Zero)
-            {
-                known.IsWarned = true;
-                Publish(LeaseEventType.ExpiringSoon, known);
-            }
-        }
-
-        return PendingWarnings().Select(lease => (TimeSpan?)(lease.Left > TimeSpan.Zero ? lease.Left : TimeSpan.Zero)).Min();
     }
 
     /// <summary>
@@ -195,7 +177,6 @@ internal sealed class LeaseFeed<TEvent>(
             Token = node.Stat.CreatedZxid,
             Version = node.Stat.Version,
             Value = (_known.GetValueOrDefault(name)?.Value ?? _document.Value) ?? record.Value,
-            IsWarned = record.TtlMs == 0,
         };
     }
 
@@ -207,7 +188,7 @@ internal sealed class LeaseFeed<TEvent>(
             Mode = known.Record.Permits > 0 ? null : known.Record.Mode,
             Permits = known.Record.Permits,
             FencingToken = known.Token,
-            Remaining = type is LeaseEventType.Acquired or LeaseEventType.Renewed or LeaseEventType.ExpiringSoon ? Remaining(known) : null,
+            Remaining = type is LeaseEventType.Acquired or LeaseEventType.Renewed ? Remaining(known) : null,
             Lease = known.Node,
             Value = known.Value,
         };
@@ -216,11 +197,6 @@ internal sealed class LeaseFeed<TEvent>(
             Log.Append(translated);
         }
     }
-
-    private IEnumerable<(KnownLease Lease, TimeSpan Left)> PendingWarnings() =>
-        _known
-            .Values.Where(known => !known.IsWarned)
-            .Select(known => (known, Remaining(known) - (known.Record.Lease * options.ExpiringSoonPercent / 100)));
 
     private TimeSpan Remaining(KnownLease known) => leaseTable.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
 
@@ -237,22 +213,12 @@ internal sealed class LeaseFeed<TEvent>(
         /// <summary>The leader's latest value.</summary>
         internal string? Value { get; set; }
 
-        /// <summary>Whether the expiring-soon event for this version of the lease has been published, or is not needed.</summary>
-        internal bool IsWarned { get; set; }
-
         internal Holder ToHolder() => new(node, record.Owner, record.Mode) { Permits = record.Permits, Token = Token ?? 0 };
     }
 }
 
 /// <summary>The event feeds of one recipe: one <see cref="LeaseFeed{TEvent}"/> for each resource with subscribers.</summary>
-internal sealed class LeaseFeeds<TEvent>(
-    FeedRegistry<TEvent> feeds,
-    LeaseStore leaseStore,
-    LeaseReader leaseReader,
-    LeaseTable leaseTable,
-    CoordinationOptions options,
-    TimeProvider clock
-)
+internal sealed class LeaseFeeds<TEvent>(FeedRegistry<TEvent> feeds, LeaseStore leaseStore, LeaseReader leaseReader, LeaseTable leaseTable)
     where TEvent : CoordinationEvent
 {
     /// <summary>Subscribes to the events of a resource, starting after the given event or else with a snapshot.</summary>
@@ -294,5 +260,5 @@ internal sealed class LeaseFeeds<TEvent>(
         );
 
     private LeaseFeed<TEvent> NewFeed(LeaseResource resource, Func<LeaseEvent, TEvent?> translate) =>
-        new(leaseStore, leaseReader, leaseTable, options, clock, resource, translate);
+        new(leaseStore, leaseReader, leaseTable, resource, translate);
 }

@@ -31,6 +31,4 @@ internal sealed class RevokedLeaseFeed(string root) : Feed<RevokedLease>(Revocat
             Log.Append(new RevokedLease(token));
         }
     }
-
-    protected override TimeSpan? EmitDueEvents() => null;
 }

@@ -19,12 +19,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </remarks>
 internal sealed class LeaseTable(SessionManager sessions, SharedClock sharedClock, InstanceCount instances, TimeProvider clock)
 {
-    /// <summary>
-    /// How often to call <see cref="Prioritize"/> again while a client keeps waiting, so that the priority does not lapse.
-    /// </summary>
-    internal static readonly TimeSpan PriorityRefreshInterval = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long <see cref="Prioritize"/> lasts.</summary>
+    /// <summary>How long <see cref="Prioritize"/> lasts. Waiters and event feeds call it again at least every 10 s.</summary>
     private static readonly TimeSpan s_priorityWindow = TimeSpan.FromSeconds(15);
 
     /// <summary>

@@ -36,6 +36,4 @@ internal sealed class DeadLetterFeed(string queue, string path) : Feed<QueueEven
             Log.Append(new QueueEvent(QueueEventType.DeadLettered, queue) { MessageId = name[Prefix.Length..] });
         }
     }
-
-    protected override TimeSpan? EmitDueEvents() => null;
 }
