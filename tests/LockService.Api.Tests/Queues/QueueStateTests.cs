@@ -44,8 +44,8 @@ public sealed class QueueStateTests(ServiceFixture fixture)
 
         await Eventually.TrueAsync("the first message has expired", async () =>
         {
-            JsonNode message = Assert.Single(await DequeueAsync("""{"leaseMs":500}"""));
-            await PostAsync("nack", Leases(message));
+            JsonNode message = Assert.Single(await DequeueAsync("{}"));
+            (await PostAsync("nack", Leases(message))).Expect(200);
             return Body(message) == 2;
         });
 

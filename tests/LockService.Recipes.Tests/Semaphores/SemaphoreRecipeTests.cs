@@ -328,18 +328,23 @@ public sealed class SemaphoreRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public async Task Events_report_holders_and_their_permits()
-    {
-        using Subscription<SemaphoreEvent> events = await _two.ListenAsync("s", null, default);
-        Assert.Equal(0, Assert.Single(await events.ReadAsync(s_long, default)).State!.Limit);
-        PermitGrant grant = await GrantedAsync(_one.AcquireAsync("s", Permits(2, limit: 2), default));
-        var heard = new List<SemaphoreEvent>(await Eventually.CompletesAsync("there is an event", events.ReadAsync(s_long, default)));
-        Assert.True(await _one.ReleaseAsync("s", grant.LeaseId));
-        heard.AddRange(await Eventually.CompletesAsync("there is another event", events.ReadAsync(s_long, default)));
+    public Task Events_report_holders_and_their_permits() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (SemaphoreRecipe one, SemaphoreRecipe two) = (cluster.Start().Semaphores, cluster.Start().Semaphores);
+            using Subscription<SemaphoreEvent> events = await two.ListenAsync("s", null, default);
+            Assert.Equal(0, Assert.Single(await events.ReadAsync(s_long, default)).State!.Limit);
+            PermitGrant grant = await GrantedAsync(one.AcquireAsync("s", Permits(2, limit: 2), default));
+            var heard = new List<SemaphoreEvent>(await Eventually.CompletesAsync("there is an event", events.ReadAsync(s_long, default)));
+            Assert.True(await one.ReleaseAsync("s", grant.LeaseId));
+            heard.AddRange(await Eventually.CompletesAsync("there is another event", events.ReadAsync(s_long, default)));
 
-        Assert.Equal([(LeaseEventType.Acquired, 2), (LeaseEventType.Released, 2)], heard.Select(change => (change.Type, change.Permits)));
-        Assert.All(heard, change => Assert.Equal(grant.FencingToken, change.FencingToken));
-    }
+            Assert.Equal(
+                [(LeaseEventType.Acquired, 2), (LeaseEventType.Released, 2)],
+                heard.Select(change => (change.Type, change.Permits))
+            );
+            Assert.All(heard, change => Assert.Equal(grant.FencingToken, change.FencingToken));
+        });
 
     [Fact]
     public Task Expired_permits_go_to_waiters_on_any_instance() =>

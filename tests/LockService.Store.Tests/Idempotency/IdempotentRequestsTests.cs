@@ -102,6 +102,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
             await Assert.ThrowsAsync<OutcomeUnknownException>(() =>
                 one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default)
             );
+            Assert.Equal(2, (await two.GetAsync("c", default))!.Value);
             IncrementResult settled = await two.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
             IncrementResult there = await one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
@@ -140,7 +141,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         var request = Request("k");
         IncrementResult response = await IncrementAsync(two, request, max: 1);
 
-        Assert.True(struck.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", struck);
         Assert.Equal(new IncrementResult(1, 0, InRange: true), response);
         Assert.True(request.Replayed);
     }
@@ -175,7 +176,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         Task<IncrementResult>[] others = [.. Enumerable.Range(0, 20).Select(i => IncrementAsync(two, Request($"{i}")))];
 
         Assert.Equal(1, (await repeated).Value);
-        Assert.True(struck.IsCompleted);
+        await Eventually.CompletesAsync("the fault has struck", struck);
         Assert.Equal(Enumerable.Range(3, 20), (await Task.WhenAll(others)).Select(result => (int)result.Value).Order());
     }
 

@@ -3,6 +3,7 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Instances;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using Xunit;
@@ -88,35 +89,29 @@ public sealed class OutageHistoryTests
 
     /// <summary>ZooKeeper's followers keep their connections while the leader is frozen, but commit nothing.</summary>
     [Fact]
-    [Trait("Category", "Integration")]
-    public async Task Locks_and_messages_outlive_a_stall_in_which_the_connection_stays_open()
-    {
-        await using var server = new InMemoryTestServer();
-        using var link = new Link(server.Port);
-        await using var instances = TestInstances.On(server);
-        Coordination instance = instances.Start($"127.0.0.1:{link.Port}", options =>
-            options with
-            {
-                SessionTimeout = 60 * s_second,
-                StoreDeadline = 2.5 * s_second,
-            }
-        );
-        SessionManager sessions = instance.Get<SessionManager>();
-        await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
-        await instance.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
-        Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease.Ttl, null, default));
-        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease, default));
-        Task disconnected = sessions.Current.Status.Next;
+    public Task Locks_and_messages_outlive_a_stall_in_which_the_connection_stays_open() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            Coordination instance = cluster.Start(options => options with { SessionTimeout = 60 * s_second }, network);
+            SessionManager sessions = instance.Get<SessionManager>();
+            sessions.StartProbing();
+            await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
+            await instance.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease.Ttl, null, default));
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease, default));
+            Task disconnected = sessions.Current.Status.Next;
 
-        link.Stall();
-        await Eventually.TrueAsync("the instance is unready for longer than the TTL", () => sessions.Outages.Current > 6 * s_second);
-        link.Resume();
-        await Eventually.TrueAsync("the instance is ready again", () => sessions.IsReady);
+            network.Stall(8 * s_second);
+            await Eventually.TrueAsync("the instance is unready for longer than the TTL", () => sessions.Outages.Current > 6 * s_second);
+            await Eventually.TrueAsync("the instance accepts waiters again", () =>
+                sessions.IsReady && instance.Get<InstanceLifetime>().Health != InstanceHealth.Unready
+            );
 
-        // Each of these calls waits for a second, in which the instance could expire the leases.
-        Task<AcquireResult> rival = instance.Locks.AcquireAsync("a", new AcquireOptions { Owner = "rival", Wait = s_second }, default);
-        Assert.Empty(await instance.Queues.DequeueAsync("q", 1, s_second, s_lease.Ttl, null, default));
-        Assert.IsNotType<AcquireResult.Granted>(await rival);
-        Assert.False(disconnected.IsCompleted);
-    }
+            // Each of these calls waits for a second, in which the instance could expire the leases.
+            Task<AcquireResult> rival = instance.Locks.AcquireAsync("a", new AcquireOptions { Owner = "rival", Wait = s_second }, default);
+            Assert.Empty(await instance.Queues.DequeueAsync("q", 1, s_second, s_lease.Ttl, null, default));
+            Assert.IsNotType<AcquireResult.Granted>(await rival);
+            Assert.False(disconnected.IsCompleted);
+        });
 }

@@ -214,7 +214,8 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         for (int read = 0; unread.Count == 0; read++)
         {
             Assert.True(read < 4, "nothing happens");
-            foreach (LeaseEvent next in await events.ReadAsync(s_timeout, default))
+            // These tests renew no lease, but the service renews a grant that took more than a second before it returns the grant.
+            foreach (LeaseEvent next in (await events.ReadAsync(s_timeout, default)).Where(next => next.Type != LeaseEventType.Renewed))
             {
                 unread.Enqueue(next);
             }
