@@ -1,4 +1,5 @@
 using LockService.Contracts.Counters;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -14,13 +15,15 @@ public sealed class CountersTests(ServiceFixture service) : IClassFixture<Servic
     [Fact]
     public async Task Increment_whose_response_is_lost_applies_once()
     {
-        for (int i = 0; i < 20; i++)
-        {
-            Task<IncrementReply> call = _client.Counters.IncrementAsync("lossy");
-            service.Link.Cut();
-            await call;
-        }
+        await using var direct = new LockServiceClient(new LockServiceOptions { Url = service.DirectAddress });
+        service.Link.Stall(ProxyDirections.ToClient);
+        Task<IncrementReply> call = _client.Counters.IncrementAsync("lossy");
+        await Eventually.TrueAsync("the increment is applied", async () => await direct.Counters.GetAsync("lossy") is not null);
 
-        Assert.Equal(20, (await _client.Counters.GetAsync("lossy"))!.Value);
+        service.Link.Cut();
+        service.Link.Resume();
+
+        Assert.Equal(1, (await call).Value);
+        Assert.Equal(1, (await direct.Counters.GetAsync("lossy"))!.Value);
     }
 }

@@ -118,7 +118,8 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
 
     private static Freshness FreshnessOf(bool latest) => latest ? ReadBarrier.Latest : Freshness.Session;
 
-    private SessionQueues QueuesOf(ZooKeeperClient client) => _queues.GetOrAdd(client, static (of, work) => new SessionQueues(work, of, MaxParts), background);
+    private SessionQueues QueuesOf(ZooKeeperClient client) =>
+        _queues.GetOrAdd(client, static (of, work) => new SessionQueues(work, of, MaxParts), background);
 
     private static async Task<T[]> ReadAsync<T>(
         SessionQueues queues,
@@ -160,7 +161,8 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
     }
 
     /// <summary>Sends reads in batches, one batch at a time.</summary>
-    private sealed class SessionQueue(BackgroundWork background, ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(background, capacity: long.MaxValue)
+    private sealed class SessionQueue(BackgroundWork background, ZooKeeperClient client, int maxParts)
+        : BatchingQueue<Request>(background, capacity: long.MaxValue)
     {
         protected override int CountFitting(IEnumerable<Request> waiting)
         {

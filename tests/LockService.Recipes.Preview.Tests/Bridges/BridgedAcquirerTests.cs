@@ -252,7 +252,9 @@ public sealed class BridgedAcquirerTests
 
             await cluster.Observer.DeleteAsync(holder);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
-            LeaseGrant grant = await TestInstances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
+            AcquireOptions retry = Keyed();
+            LeaseGrant grant = await TestInstances.GrantedAsync(second.AcquireAsync("report", retry, default));
+            Assert.Equal(isWritten, retry.Key!.Replayed);
             await cluster.PassAsync(TimeSpan.FromSeconds(20));
 
             Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));

@@ -264,9 +264,9 @@ public sealed class QueueConnectionLossTests(ZooKeeperFixture zookeeper, ITestOu
         string key = Guid.NewGuid().ToString();
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         Task<T> first = call(TestKeys.Request(key));
+        await Eventually.CompletesAsync("the reply is lost", dropped);
         if (sessionToo)
         {
-            await Eventually.CompletesAsync("the reply is lost", dropped);
             await instance.KillSessionAsync();
         }
 

@@ -76,10 +76,10 @@ public sealed class QueueConsumersTests(ZooKeeperFixture zookeeper) : IClassFixt
         one.Proxy.Admit();
         await Eventually.TrueAsync("the caller has left", () => lost.IsCompleted);
 
-        IReadOnlyList<LeasedMessage> again = [];
-        await Eventually.TrueAsync("the lost batch is resolved", async () =>
-            (again = await DequeueAsync(two.Queues, "k", s_lease)).Count > 0
-        );
+        // The lost request has leased the first two messages, so a request that is not recognized as its retry would get the third.
+        Assert.Equal(2, (await two.Queues.GetAsync("q", default))!.Leased);
+        IReadOnlyList<LeasedMessage> again = await DequeueAsync(two.Queues, "k", s_lease);
+        Assert.Equal([1, 2], again.Select(TestMessages.Number));
 
         Assert.Equal(again.Select(Shown), (await DequeueAsync(one.Queues, "k", s_lease)).Select(Shown));
         Assert.All(again, message => Assert.Equal(1, message.DeliveryCount));

@@ -107,7 +107,9 @@ public abstract class DocumentExactlyOnceTests(ZooKeeperFixture zookeeper, LossR
 
                 if (isKeyed)
                 {
-                    Assert.True(await CallAsync(elsewhere, change, lease, TestKeys.Request("k")), "a retry was rejected");
+                    KeyedRequest retry = TestKeys.Request("k");
+                    Assert.True(await CallAsync(elsewhere, change, lease, retry), "a retry was rejected");
+                    Assert.True(retry.Replayed, "a retry was applied again");
                     Assert.Equal(change is Change.Take ? 3 : 4, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
                 }
             }

@@ -152,7 +152,9 @@ public sealed class KeyedWaiterTests
             going.Drain();
 
             await (stalled < 1 ? TestInstances.GrantedAsync(waiting) : (Task)Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting));
-            await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", Keyed("ann"), default));
+            AcquireOptions retry = Keyed("ann");
+            await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", retry, default));
+            Assert.True(retry.Key!.Replayed);
         });
 
     [Fact]
