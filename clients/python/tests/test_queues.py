@@ -202,3 +202,25 @@ def test_stopping_consumer_gives_up_its_ack_during_an_outage(
         eventually(lambda: proxy.is_down and not proxy.drops_response_to)
         stop.set()
         eventually(lambda: not consumer.is_alive())
+
+
+@pytest.mark.parametrize("how", ["transaction", "ack", "untaken-branch"])
+def test_message_that_its_handler_acknowledges_is_not_acknowledged_again(
+    client: Client, caplog: pytest.LogCaptureFixture, how: str
+) -> None:
+    queue, stop = client.queue(f"self-acked-{how}"), threading.Event()
+    queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        stop.set()
+        ack = {"ack": {"queue": queue.name, "leaseIds": [message.lease_id]}}
+        if how == "transaction":
+            client.transaction([ack])
+        elif how == "ack":
+            queue.ack(message)
+        else:
+            client.transaction([{"increment": {"counter": queue.name}}], otherwise=[ack])
+
+    queue.consume(handle, stop=stop)
+    assert not queue.messages()
+    assert queue.name not in caplog.text

@@ -56,12 +56,13 @@ client = lockservice.Client()
 def write_report(lease): print("started"); {failure}
 """
     assert run_program(service.url, setup + recipe)[1] == "started\n"
-    assert not client.counters(f"job-{name}:")
+    assert [counter.value for counter in client.counters(f"job-{name}:")] == [0]
 
     runs: list[object] = []
     for _ in range(2):
         exec(recipe, {"client": client, "write_report": runs.append})
-    assert len(runs) == len(client.counters(f"job-{name}:")) > 0  # There are two periods if midnight has passed.
+    # There are two periods if midnight has passed.
+    assert len(runs) == sum(counter.value > 0 for counter in client.counters(f"job-{name}:")) > 0
 
 
 def test_leader_resigns_on_sigterm(client: Client, service: LocalService) -> None:

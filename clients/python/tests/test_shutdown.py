@@ -1,18 +1,19 @@
-"""Stopping consumers whose handlers take too long."""
+"""Closing clients and stopping consumers while work is running."""
 
 import asyncio
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from lockservice import AsyncClient, Client, Message
 from lockservice.testing import LocalService
 
-from .support import TIMEOUT, async_test, eventually
+from .support import TIMEOUT, async_test, eventually, run_program
 
 
 @pytest.mark.parametrize("is_cooperative", [True, False])
-def test_handler_that_outlasts_the_shutdown_timeout_loses_its_message(
+def test_handler_that_outlasts_the_shutdown_timeout_keeps_its_message_until_it_ends(
     client: Client, monkeypatch: pytest.MonkeyPatch, is_cooperative: bool
 ) -> None:
     monkeypatch.setattr("lockservice._sync.consumer.CANCELLATION_TIME", 0.2)
@@ -27,8 +28,43 @@ def test_handler_that_outlasts_the_shutdown_timeout_loses_its_message(
 
     queue.consume(handle, lease=3600, shutdown_timeout=0.1, stop=stop)
     assert seen[0].lost.is_set()
-    eventually(lambda: queue.get().ready == 1)
+    if not is_cooperative:
+        assert not queue.dequeue(wait=0.5)
     end_of_test.set()
+    eventually(lambda: queue.get().ready == 1)
+
+
+def test_signal_handler_that_closes_the_client_does_not_wait_for_its_own_thread(service: LocalService) -> None:
+    program = """
+        import contextlib, signal, lockservice
+        lockservice._leases.manager._CLOSE_TIMEOUT = 3600
+        client, observer = lockservice.Client(), lockservice.Client().lock("signalled")
+        signal.signal(signal.SIGTERM, lambda *_: client.close())
+        with contextlib.suppress(lockservice.LeaseLost), client.lock("signalled", ttl=3600) as lease:
+            signal.raise_signal(signal.SIGTERM)
+            print(lease.lost.is_set(), observer.get().held)
+        print(observer.get().held)
+    """
+    assert run_program(service.url, program) == (0, "True True\nFalse\n")
+
+
+def test_close_stops_a_handler_and_waits_until_its_message_is_returned(
+    client: Client, service: LocalService, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr("lockservice._leases.manager._CLOSE_TIMEOUT", TIMEOUT)
+    queue, started = client.queue("closed-under-handler"), threading.Event()
+    queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        started.set()
+        message.lost.wait(TIMEOUT)
+
+    with ThreadPoolExecutor() as threads:
+        with Client(service.url) as closing:
+            threads.submit(closing.queue(queue.name).consume, handle, lease=3600)
+            assert started.wait(TIMEOUT)
+        assert queue.get().ready == 1
+    assert queue.name not in caplog.text
 
 
 @async_test

@@ -87,6 +87,11 @@ def test_calls_and_leases_survive_a_restart_of_the_service(client: Client, servi
         assert client.lock("crash").verify(lease.fencing_token)
 
 
+def test_url_variable_is_a_list(service: LocalService, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("LOCKSERVICE_URL", f"http://127.0.0.1:1, {service.url},")
+    assert not Client().locks("listed-urls")
+
+
 def test_rate_limited_is_not_retried(proxy: FaultyProxy) -> None:
     limit = Client(proxy.url).rate_limit("exhausted", 1, window=20)
     limit.take()

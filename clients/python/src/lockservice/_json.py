@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import json
 import re
 import types
 import typing
@@ -29,6 +30,27 @@ def duration_fields(**values: Duration | None) -> dict[str, int]:
     return {
         f"{_camel_case(name)}Ms": to_ms(to_seconds(name, value)) for name, value in values.items() if value is not None
     }
+
+
+def encode(value: object) -> bytes:
+    """Serializes a value. Raises ``TypeError`` or ``ValueError`` if it would not arrive whole."""
+    text = json.dumps(value, allow_nan=False, ensure_ascii=False)  # First, because it detects circular references.
+    _check_lossless(value)
+    return text.encode()
+
+
+def _check_lossless(value: object) -> None:
+    """Rejects what ``json.dumps`` accepts but changes."""
+    if not isinstance(value, dict | list | tuple):
+        return
+    if (isinstance(value, tuple) and hasattr(value, "_fields")) or dataclasses.is_dataclass(value):
+        raise TypeError(f"A {type(value).__name__} would lose its named fields in JSON. Convert it to a dict.")
+    if isinstance(value, dict):
+        for key in value:
+            if not isinstance(key, str):
+                raise TypeError(f"JSON keys must be strings, but one has the type {type(key).__name__}. Use str(key).")
+    for item in value.values() if isinstance(value, dict) else value:
+        _check_lossless(item)
 
 
 def parse(model: type[T], value: Any) -> T:

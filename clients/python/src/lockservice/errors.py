@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 import re
+import socket
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
@@ -151,6 +153,21 @@ def is_instance_failure(error: ServiceError) -> bool:
     """Whether the error may be specific to one instance, so that another instance is worth trying."""
     is_from_proxy = error.status >= 300 and error.code == f"http-{error.status}"
     return is_from_proxy or error.code == "unreachable" or error.status in (502, 503, 504)
+
+
+def is_out_of_files(error: BaseException | None) -> bool:
+    """Whether the limit on open files caused the error. httpx wraps it, in a group if a host has several addresses."""
+    if error is None:
+        return False
+    if isinstance(error, socket.gaierror):
+        # Without a free file, the system's resolver may report that the host does not exist.
+        try:
+            socket.socket().close()
+        except OSError as cause:
+            error = cause
+    if isinstance(error, OSError) and error.errno:
+        return error.errno in (errno.EMFILE, errno.ENFILE)
+    return any(map(is_out_of_files, getattr(error, "exceptions", [error.__cause__ or error.__context__])))
 
 
 def _describe(problem: Mapping[str, Any]) -> str:

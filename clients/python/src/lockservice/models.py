@@ -158,7 +158,7 @@ class CounterState:
 @dataclass(frozen=True)
 class ConfigValue:
     value: Any
-    """Parsed JSON, a ``str`` for other text, and ``bytes`` for any other content type."""
+    """Parsed JSON, a ``str`` for other UTF-8 text, and ``bytes`` for anything else."""
     etag: str
     """Pass this to ``put`` to replace the value only if it has not changed."""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import json
+import contextlib
 import logging
 from collections.abc import AsyncGenerator
 from dataclasses import replace
@@ -10,7 +10,7 @@ from typing import Any
 
 from .._clock import to_ms
 from .._http.messages import Request, Response, keyed_request
-from .._json import parse
+from .._json import encode, parse
 from ..errors import NotFound, ServiceError
 from ..models import ConfigState, ConfigValue
 from .resource import AsyncResource
@@ -52,7 +52,7 @@ class AsyncConfig(AsyncResource):
         if isinstance(value, bytes):
             request = replace(request, body=value).with_headers({"Content-Type": "application/octet-stream"})
         else:
-            request = replace(request, body=json.dumps(value, allow_nan=False).encode())
+            request = replace(request, body=encode(value))
         return parse(ConfigState, await self._session.send(request))
 
     async def remove(self, *, etag: str | None = None, reason: str | None = None) -> None:
@@ -95,5 +95,6 @@ def _value(response: Response) -> ConfigValue:
     if content_type.startswith("application/json"):
         return ConfigValue(response.json(), etag)
     if content_type.startswith("text/"):
-        return ConfigValue(response.body.decode(), etag)
+        with contextlib.suppress(UnicodeDecodeError):
+            return ConfigValue(response.body.decode(), etag)
     return ConfigValue(response.body, etag)

@@ -83,9 +83,8 @@ class AsyncConsumer:
             task.cancel()
         if self._handling:
             await asyncio.wait(self._handling.values(), timeout=CANCELLATION_TIME)
-        for message, task in self._handling.items():
-            self._running.discard(task)
-            self._deliveries.abandon(message)
+        # A handler that ignores the cancellation keeps its message until it ends.
+        self._running.difference_update(self._handling.values())
 
     async def _call_handler(self, message: Message) -> None:
         try:

@@ -31,5 +31,8 @@ async def run_while_leader(
                 if not leadership.lost.is_set() or leadership._state.is_inherited:
                     raise
                 unexpected = not isinstance(error, LeaseLost)
-                _log.warning("Lost the leadership of %r, campaigning again.", election.name, exc_info=unexpected)
+                if not election._session.lease_manager.is_closed:
+                    _log.warning("Lost the leadership of %r, campaigning again.", election.name, exc_info=unexpected)
+                elif unexpected:
+                    raise
     return None

@@ -8,9 +8,9 @@ from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar, cast
 
 from .._clock import Duration, to_ms, to_seconds, wait_seconds
-from .._http.messages import json_request
+from .._http.messages import renewing_request
 from .._leases.state import LeaseState
-from ..errors import LeaseLost, OutcomeUnknown
+from ..errors import OutcomeUnknown
 from .resource import AsyncResource
 from .runtime import (
     AsyncLostEvent,
@@ -64,7 +64,7 @@ class AsyncLease:
 
     @property
     def lost(self) -> AsyncLostEvent:
-        """Set when the lease was revoked, or when only a fifth of its TTL remains because renewals failed."""
+        """Set when the lease was revoked, the client was closed, or failed renewals leave only a fifth of the TTL."""
         return lost_event(self._state)
 
     @property
@@ -84,7 +84,7 @@ class AsyncLease:
     async def renew(self) -> None:
         """Renews the lease now, in addition to the automatic renewals. Raises ``LeaseLost`` if it has ended."""
         self.check()
-        request = json_request("POST", "/v1/leases/renew", {"leaseIds": [self.lease_id]})
+        request = renewing_request("/v1/leases/renew", {"leaseIds": [self.lease_id]})
         response = await self._session.transport.send(request)
         if renewed := response.json()["renewed"]:
             self._state.extend(response.sent_at, renewed[0]["ttlMs"] / 1000)
@@ -100,6 +100,9 @@ class AsyncLease:
         await wait_for_cleanup(self._session.lease_manager.release(self._state))
 
     async def __aenter__(self: LeaseT) -> LeaseT:
+        if not self._session.lease_manager.begin_work(self._state, current_caller()):
+            await self._end_work()
+            raise RuntimeError("The client is closed.")
         self._block.enter_context(interrupt_on_loss(self._state))
         return self
 
@@ -107,9 +110,15 @@ class AsyncLease:
         try:
             self._block.__exit__(error_type, error, traceback)
         finally:
-            await self.release()
+            await self._end_work()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
-            raise LeaseLost()
+            raise self._state.loss()
+
+    async def _end_work(self) -> None:
+        try:
+            await self.release()
+        finally:
+            self._session.lease_manager.end_work(self._state)
 
 
 class AsyncAcquirable(AsyncResource, Generic[LeaseT]):
@@ -143,8 +152,9 @@ class AsyncAcquirable(AsyncResource, Generic[LeaseT]):
 
     async def __aenter__(self) -> LeaseT:
         lease = await self._acquire()
+        await lease.__aenter__()
         self._entered.setdefault(current_caller(), []).append(lease)
-        return await lease.__aenter__()
+        return lease
 
     async def __aexit__(self, error_type: Any, error: BaseException | None, traceback: Any) -> None:
         caller = current_caller()

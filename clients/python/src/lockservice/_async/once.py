@@ -34,9 +34,10 @@ class AsyncTurn(AsyncLease):
         """
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
+        request = keyed_request("PUT", self._resource._path(), body)
         with self._state.pending_release():
             try:
-                await self._session.send(keyed_request("PUT", self._resource._path(), body))
+                await self._session.send(request)
             except LeaseLost:
                 if self.is_held:
                     self._state.lost.set()

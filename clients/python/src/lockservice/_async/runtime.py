@@ -12,7 +12,6 @@ from typing import Any, TypeVar
 
 from .._callbacks import check_function, check_result
 from .._leases.state import DeadlineEvent, LeaseState
-from ..errors import LeaseLost
 
 T = TypeVar("T")
 
@@ -77,7 +76,7 @@ def interrupt_on_loss(state: LeaseState) -> Iterator[None]:
     with TaskInterrupt() as interrupt, state.lost.listening(_on_this_loop(interrupt.trigger)):
         yield
     if interrupt.was_caught:
-        raise LeaseLost()
+        raise state.loss()
 
 
 class TaskInterrupt:
@@ -131,9 +130,9 @@ def on_stop(stop: asyncio.Event | None, callback: Callable[[], object]) -> Itera
 def _on_this_loop(callback: Callable[[], object]) -> Callable[[], None]:
     """Returns a function with which any thread can run ``callback`` on the running event loop.
 
-    If another task of this loop calls the function, ``callback`` runs at once. Closing the client relies on that: a
-    scheduled cancellation would race with the release, and a block could resume after another client got its lock. For
-    the current task it is always scheduled, because a task that cancels itself may leave its block before it is hit.
+    If another task of this loop calls the function, ``callback`` runs at once. So a block does not resume
+    uncancelled after its client was closed. For the current task it is always scheduled, because a task that cancels
+    itself may leave its block before it is hit.
     """
     loop, thread, task = asyncio.get_running_loop(), threading.get_ident(), asyncio.current_task()
 

@@ -17,7 +17,7 @@ from .._leases.manager import LeaseManager
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, OutcomeUnknown, ServiceError
 from ..models import Listing
-from .runtime import sleep, wait_for_cleanup
+from .runtime import current_caller, sleep, wait_for_cleanup
 
 T = TypeVar("T")
 
@@ -134,7 +134,7 @@ class AsyncSession:
         try:
             await self.transport.close()
         finally:
-            cleanup = self.lease_manager.close()
+            cleanup = self.lease_manager.close(current_caller())
         await wait_for_cleanup(cleanup)
 
     def _of_this_process(self) -> tuple[AsyncTransport, LeaseManager]:

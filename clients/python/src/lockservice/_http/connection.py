@@ -17,7 +17,7 @@ from typing import Any
 import httpx
 
 from .._clock import now
-from ..errors import OutcomeUnknown, ServiceError, Unavailable
+from ..errors import OutcomeUnknown, ServiceError, Unavailable, is_out_of_files
 from .endpoints import Endpoint
 from .messages import Request
 
@@ -51,6 +51,8 @@ class _BaseConnection:
             reason = f"{type(error).__name__}: {error}".removesuffix(": ")
             error_type: type[ServiceError] = OutcomeUnknown if self._was_sent else Unavailable
             detail = f"No response from {self.endpoint.url}: {reason}."
+            if not self._was_sent and is_out_of_files(error):
+                detail = "This process has too many open files, so nothing was sent. Raise its limit (ulimit -n)."
             raise error_type({"code": "unreachable", "detail": detail}) from error
 
     def _build(self, request: Request, timeout: float, trace: object) -> httpx.Request:

@@ -12,7 +12,7 @@ from urllib.parse import unquote, urlsplit
 import httpx
 
 from .._clock import now
-from ..errors import ServiceError, is_instance_failure
+from ..errors import ServiceError, is_instance_failure, is_out_of_files
 from .credentials import Credentials
 
 _AVOIDED_FOR = 60.0
@@ -62,7 +62,7 @@ class Endpoints:
                 self._due[attempt] = (endpoint, due_at)
             yield endpoint
         except ServiceError as error:
-            if is_instance_failure(error):
+            if is_instance_failure(error) and not is_out_of_files(error):
                 endpoint.failed_at = now()
             raise
         finally:

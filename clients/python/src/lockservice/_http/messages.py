@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from .._clock import to_ms
+from .._json import encode
 from ..errors import OutcomeUnknown, ServiceError, error_from_problem
 from ..models import Event
 
@@ -38,6 +39,7 @@ class Request:
     """Whether a duplicate does no harm, so that retries may continue after the service has forgotten the key."""
     ends_leases: bool = False
     """Whether the request only ends leases. If an attempt was applied, its retry finds that they have ended."""
+    renews_leases: bool = False
 
     def __repr__(self) -> str:
         return f"{self.method} {self.path.partition('?')[0]}"
@@ -105,8 +107,13 @@ class Response:
 
 def json_request(method: str, path: str, body: object = None, wait: float = 0) -> Request:
     """Builds a request without an idempotency key, for operations that are idempotent by nature."""
-    content = None if body is None else json.dumps(body, allow_nan=False).encode()
+    content = None if body is None else encode(body)
     return Request(method, path, content, {"Content-Type": "application/json"}, wait)
+
+
+def renewing_request(path: str, body: object) -> Request:
+    """Builds a renewal of leases, or an extension of messages' leases."""
+    return replace(json_request("POST", path, body), renews_leases=True)
 
 
 def ending_request(path: str, body: object) -> Request:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import logging
 import math
 import random
+from collections.abc import Callable
 
 from .._clock import now
-from ..errors import LeaseLost, OutcomeUnknown, ServiceError, Unavailable, is_instance_failure
+from ..errors import LeaseLost, OutcomeUnknown, ServiceError, Unavailable, is_instance_failure, is_out_of_files
 from .messages import MAX_WAIT, Request
 
 _log = logging.getLogger("lockservice")
@@ -39,7 +40,12 @@ class Retry:
     retried only while the service still knows the key of every attempt that may have been applied.
     """
 
-    def __init__(self, request: Request, timeout: float, instances: int) -> None:
+    def __init__(
+        self, request: Request, timeout: float, instances: int, on_long_wait: Callable[[], None] = lambda: None
+    ) -> None:
+        """``on_long_wait`` is called when a waiting request gets a heartbeat or outlasts the retry timeout."""
+        self._on_long_wait = on_long_wait
+        self._long_wait_at = now() + timeout
         self._request = request
         self._instances = instances
         self._attempts = 0
@@ -67,12 +73,24 @@ class Retry:
         deadline = min(max(self._timeout_at, self._wait_ends_at), self._key_expires_at)
         return min(deadline, self._request.cutoff()) if self._request.cutoff else deadline
 
+    def leave_queue(self, responded_at: float, failure: ServiceError | None) -> None:
+        """Restarts the timeouts of a call that was queued. In an outage, they count from the last good response."""
+        delay = max(0, (responded_at if failure else now()) - self._sent_at)
+        self._timeout_at += delay
+        self._wait_ends_at += delay
+        self._long_wait_at += delay
+        if failure and now() >= self._deadline:
+            detail = f"Nothing was sent, because the calls ahead of this one failed. {failure.problem.get('detail')}"
+            raise Unavailable({"code": "unreachable", "detail": detail})
+
     def begin_attempt(self) -> tuple[Request, float]:
         """Returns the request to send and its inactivity timeout."""
         self._sent_at = now()
         if self._failure and self._sent_at > self._key_expires_at:
             raise self._failure  # The process was suspended between two attempts.
         request = self._request
+        if request.wait and self._sent_at >= self._long_wait_at:
+            self._on_long_wait()
         if self._attempts and request.wait:
             request = request.with_wait(max(0, self._wait_ends_at - self._sent_at))
         self._attempts += 1
@@ -82,6 +100,8 @@ class Retry:
 
     def on_heartbeat(self) -> None:
         """Raises ``ResendDue`` when a waiting attempt must be resent."""
+        if self._request.wait:
+            self._on_long_wait()
         if self._needs_resend and now() - self._sent_at >= _RESEND_AFTER:
             raise ResendDue()
 
@@ -116,7 +136,8 @@ class Retry:
             raise failure
 
         level = logging.DEBUG
-        if self._request.wait and now() >= self._next_log_at:
+        # A resent wait can arrive before the service has noticed the end of the previous attempt. That is no fault.
+        if self._request.wait and now() >= self._next_log_at and error.code != "idempotency-in-progress":
             level, self._next_log_at = logging.WARNING, now() + _LOG_INTERVAL
         _log.log(level, "%r failed, retrying: %s", self._request, error)
         return delay
@@ -133,6 +154,8 @@ class Retry:
             return Unavailable(error.problem) if isinstance(error, OutcomeUnknown) else error
         if isinstance(error, OutcomeUnknown):
             return error
+        if isinstance(self._failure, OutcomeUnknown) and is_out_of_files(error):
+            return self._failure  # The new error would claim that nothing was sent.
         if self.had_unknown_outcome or error.code == "idempotency-in-progress":
             return OutcomeUnknown(error.problem)
         return error

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import json
 import logging
+import queue
 import random
 from collections import deque
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Generator, Iterator
@@ -19,6 +21,7 @@ from .._cancellation import CancelToken, current_token
 from .._clock import now
 from ..errors import ServiceError, Unauthorized, is_instance_failure
 from ..models import Event
+from .call_limit import MAX_CALLS, MAX_NEW_WAITS, CallLimit, Wake
 from .connection import AsyncConnection, Connection
 from .credentials import Credential
 from .endpoints import Endpoint, Endpoints
@@ -32,7 +35,6 @@ T = TypeVar("T")
 OnAbandoned = Callable[[Request], object]
 """Called when a request ends without a result although it may have been applied, so that the caller can undo it."""
 
-_MAX_IDLE_CONNECTIONS = 32
 _RECONNECT_DELAY = 1.0
 
 
@@ -42,17 +44,31 @@ class _BaseTransport:
         self._endpoints = endpoints
         self._credentials = endpoints.credentials
         self._closed = CancelToken()
+        self._calls = CallLimit(MAX_CALLS)
+        self._holder_calls = CallLimit(MAX_CALLS)
+        self._new_waits = CallLimit(MAX_NEW_WAITS)
+
+    def _limit_for(self, request: Request) -> CallLimit:
+        if request.ends_leases or request.renews_leases:
+            return self._holder_calls
+        return self._new_waits if request.wait else self._calls
 
     @contextlib.contextmanager
-    def _retrying(self, request: Request, timeout: float | None, on_abandoned: OnAbandoned | None) -> Iterator[Retry]:
+    def _retrying(
+        self, request: Request, timeout: float | None, on_abandoned: OnAbandoned | None, wake: Wake
+    ) -> Iterator[Retry]:
+        """Surrounds a call, and makes it leave its limit at the end."""
         self._check_open()
-        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all))
+        leave = functools.partial(self._limit_for(request).leave, wake)
+        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all), leave)
         try:
             yield retry
         except BaseException:
             if on_abandoned and retry.may_have_been_applied:
                 on_abandoned(request)
             raise
+        finally:
+            leave()
 
     @contextlib.contextmanager
     def _attempt(self, request: Request) -> Iterator[Endpoint]:
@@ -97,14 +113,24 @@ class Transport(_BaseTransport):
         self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
     ) -> Response:
         """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
-        with self._retrying(request, timeout, on_abandoned) as retry:
+        wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
+        limit, wake = self._limit_for(request), functools.partial(wakeups.put, None)
+        with self._retrying(request, timeout, on_abandoned, wake) as retry:
+            if not limit.enter(wake):
+                with current_token().on_cancel(wake), self._closed.on_cancel(wake):
+                    wakeups.get()
+                current_token().raise_if_cancelled()
+                self._check_open()
+                retry.leave_queue(limit.responded_at, limit.failure)
             while True:
                 try:
                     response = self.send_once(*retry.begin_attempt(), retry)
+                    limit.record(None)
                     return replace(response, is_replay=retry.had_unknown_outcome)
                 except ResendDue:
                     retry.resending()
                 except ServiceError as error:
+                    limit.record(error)
                     if retry.counts_as_success(error):
                         return Response(HTTPStatus.NO_CONTENT, {}, b"", now(), is_replay=True)
                     # Inside the handler, so that an interrupt or a timeout has the last failure as its context.
@@ -190,7 +216,7 @@ class Transport(_BaseTransport):
             raise
         finally:
             is_cancelled = token.is_cancelled or self._closed.is_cancelled
-            if is_reusable and not is_cancelled and len(idle) < _MAX_IDLE_CONNECTIONS:
+            if is_reusable and not is_cancelled and len(idle) < MAX_CALLS:
                 idle.append(connection)
             else:
                 connection.close()
@@ -213,14 +239,27 @@ class AsyncTransport(_BaseTransport):
         self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
     ) -> Response:
         """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
-        with self._retrying(request, timeout, on_abandoned) as retry:
+        limit, loop, woken = self._limit_for(request), asyncio.get_running_loop(), asyncio.Event()
+
+        def wake() -> None:
+            with contextlib.suppress(RuntimeError):  # The event loop is closed.
+                loop.call_soon_threadsafe(woken.set)
+
+        with self._retrying(request, timeout, on_abandoned, wake) as retry:
+            if not limit.enter(wake):
+                with self._closed.on_cancel(wake):
+                    await woken.wait()
+                self._check_open()
+                retry.leave_queue(limit.responded_at, limit.failure)
             while True:
                 try:
                     response = await self._send_once(*retry.begin_attempt(), retry)
+                    limit.record(None)
                     return replace(response, is_replay=retry.had_unknown_outcome)
                 except ResendDue:
                     retry.resending()
                 except ServiceError as error:
+                    limit.record(error)
                     if retry.counts_as_success(error):
                         return Response(HTTPStatus.NO_CONTENT, {}, b"", now(), is_replay=True)
                     # Inside the handler, so that a cancellation or a timeout has the last failure as its context.
@@ -351,7 +390,7 @@ class AsyncTransport(_BaseTransport):
         idle, is_reusable = self._idle[connection.endpoint], False
         try:
             yield
-            is_reusable = not connection.is_aborted and len(idle) < _MAX_IDLE_CONNECTIONS
+            is_reusable = not connection.is_aborted and len(idle) < MAX_CALLS
         finally:
             if is_reusable:
                 idle.append(connection)

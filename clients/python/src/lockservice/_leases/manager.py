@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import logging
-from collections.abc import Callable, Mapping, Sequence
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 
 from .._cancellation import current_token
+from .._clock import now
 from .._http.endpoints import Endpoints
-from .._http.messages import Request, ending_request, json_request
+from .._http.messages import Request, ending_request, renewing_request
 from .._http.transport import Transport
 from ..errors import LeaseLost, ServiceError
 from .renewer import Renewer
@@ -27,6 +31,9 @@ _UNDO_TIMEOUT = 10.0
 The limit is short because an undo is optional: without it, the unused lease simply expires.
 """
 _WATCH_RETRY_DELAY = 300.0
+_CLOSE_TIMEOUT = 5.0
+"""The seconds for which closing waits for the work that runs under leases."""
+_CLOSE_POLL_INTERVAL = 0.01
 
 
 class LeaseManager:
@@ -42,16 +49,42 @@ class LeaseManager:
         self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
-        self._is_closing = False
+        self._work: dict[LeaseState, object] = {}
+        """The leases of running blocks and message handlers, each with its thread or task."""
+        self._closing: Future[None] = Future()
+        self.is_closed = False
 
     def keep(self, lease: LeaseState) -> None:
         self._renewer.add(lease)
-        if self._is_closing:
+        if self.is_closed:
             self.release(lease)
             raise RuntimeError("The client is closed.")
 
-    def find(self, lease_ids: Sequence[object]) -> list[LeaseState]:
-        return [lease for lease in self._renewer.leases if lease.lease_id in lease_ids] if lease_ids else []
+    def begin_work(self, lease: LeaseState, caller: object) -> bool:
+        """Keeps ``close`` from releasing the lease, until ``end_work``. Returns false if it is too late for that."""
+        # close() sets the flag and then reads the work. However the two interleave, one of them sees the other.
+        self._work[lease] = caller
+        return not self.is_closed
+
+    def end_work(self, lease: LeaseState) -> None:
+        """Call this after starting the lease's release."""
+        if self._work.pop(lease, None) and not self._work and self._closing.done():
+            pending = self._pending.copy()
+            self._in_background(lambda: self._shut_down(pending))
+
+    @contextlib.contextmanager
+    def ending(self, lease_ids: Sequence[object]) -> Iterator[list[object]]:
+        """Surrounds a request that may end leases. The block adds the ids of those that it has ended to the list."""
+        known = {*self._renewer.leases, *self._work.copy()} if lease_ids else set()
+        leases = [lease for lease in known if lease.lease_id in lease_ids]
+        ended: list[object] = []
+        with contextlib.ExitStack() as pending:
+            for lease in leases:
+                pending.enter_context(lease.pending_release())
+            yield ended
+            for lease in leases:
+                if lease.lease_id in ended:
+                    self.forget(lease)
 
     def release(self, lease: LeaseState) -> Future[None] | None:
         """Stops renewing the lease at once, and releases it in the background."""
@@ -94,7 +127,7 @@ class LeaseManager:
 
     def message_renewer(self, queue_path: str, lease_ms: int) -> Renewer:
         def extend(lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
-            request = json_request("POST", f"{queue_path}/extend", {"leaseIds": lease_ids, "leaseMs": lease_ms})
+            request = renewing_request(f"{queue_path}/extend", {"leaseIds": lease_ids, "leaseMs": lease_ms})
             try:
                 lost = self._transport.send_once(replace(request, due_at=resend_at)).json()["lost"]
             except LeaseLost:
@@ -103,25 +136,42 @@ class LeaseManager:
 
         return Renewer(extend, MAX_MESSAGES_PER_REQUEST)
 
-    def close(self) -> Future[None] | None:
-        """Releases all leases, waits for pending cleanup, and closes the connections."""
-        if self._is_closing:
-            return None
-        self._is_closing = True
-        leases = [lease for lease in self._renewer.leases if lease.mark_released()]
-        for lease in leases:
-            lease.lost.set()  # Another thread or task may still be working under the lease.
-        pending = self._pending.copy()
+    def close(self, caller: object) -> Future[None] | None:
+        """Asks all work to stop, and releases the leases that no work owns.
 
-        def close() -> None:
-            for start in range(0, len(leases), _MAX_LEASES_PER_REQUEST):
-                self._release(leases[start : start + _MAX_LEASES_PER_REQUEST])
-            concurrent.futures.wait(pending)
-            # The transport stays usable, because a call that the closing aborted may still have to be undone.
-            self._transport.close_idle_connections()
+        Returns what the caller should wait for. A caller that is itself such work must not wait.
+        """
+        if not self.is_closed:
+            self.is_closed = True
+            work = self._work.copy()
+            for lease in {*self._renewer.leases, *work}:
+                lease.stop_work()
+            unowned = [lease for lease in self._renewer.leases if lease not in work and lease.mark_released()]
+            try:
+                # Not on the pool: a signal handler may have interrupted a release that holds the pool's lock.
+                threading.Thread(target=self._close, args=(unowned,), name="lockservice-close", daemon=False).start()
+            except RuntimeError:  # The interpreter is exiting.
+                self._close(unowned)
+        return None if caller in self._work.copy().values() else self._closing
+
+    def _close(self, unowned: Sequence[LeaseState]) -> None:
+        give_up_at = now() + _CLOSE_TIMEOUT
+        try:
+            for start in range(0, len(unowned), _MAX_LEASES_PER_REQUEST):
+                self._release(unowned[start : start + _MAX_LEASES_PER_REQUEST])
+            # Polling needs no lock, which a signal handler or a forked child could find held.
+            while self._work and now() < give_up_at:
+                time.sleep(_CLOSE_POLL_INTERVAL)
+            self._shut_down(self._pending.copy())
+        finally:
+            self._closing.set_result(None)
+
+    def _shut_down(self, pending: set[Future[None]]) -> None:
+        concurrent.futures.wait(pending)
+        # The transport stays usable, because a call that the closing aborted may still have to be undone.
+        self._transport.close_idle_connections()
+        if not self._work:
             self._executor.shutdown(wait=False)
-
-        return self._in_background(close)
 
     def _in_background(self, cleanup: Callable[[], None]) -> Future[None] | None:
         def run() -> None:
@@ -162,7 +212,7 @@ class LeaseManager:
             self._transport.send(request, timeout=self._undo_timeout)
 
     def _renew(self, lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
-        request = json_request("POST", "/v1/leases/renew", {"leaseIds": lease_ids})
+        request = renewing_request("/v1/leases/renew", {"leaseIds": lease_ids})
         renewed = self._transport.send_once(replace(request, due_at=resend_at)).json()["renewed"]
         return {lease["leaseId"]: lease["ttlMs"] / 1000 for lease in renewed}
 

@@ -98,7 +98,7 @@ class Renewer:
 
     def _drop_lost(self) -> bool:
         """Returns whether any leases remain."""
-        for lease in [lease for lease in self._leases if not lease.is_held]:
+        for lease in [lease for lease in self._leases if not lease.needs_renewal]:
             self._leases.discard(lease)
             if not lease.is_released:
                 _log.warning("The lease on %r was lost: it was revoked or could not be renewed in time.", lease.name)
@@ -126,7 +126,7 @@ class Renewer:
                 else:
                     lease.renewal_rejected()
         except Exception as error:
-            if any(lease.is_held for lease in batch):
+            if any(lease.needs_renewal for lease in batch):
                 unexpected = not isinstance(error, ServiceError)
                 _log.warning("Renewing %d leases failed, retrying: %s", len(batch), error, exc_info=unexpected)
         finally:

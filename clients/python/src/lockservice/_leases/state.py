@@ -24,6 +24,8 @@ class DeadlineEvent(threading.Event):
 
     def __init__(self, time_left: Callable[[], float]) -> None:
         super().__init__()
+        # Replaces the base class's lock with a reentrant one, so that a signal handler can set the event.
+        self._cond = threading.Condition()
         self._time_left = time_left
         self._listeners: set[Callable[[], object]] = set()
 
@@ -77,6 +79,7 @@ class LeaseState:
         self.ttl = ttl
         self.renew_at = expires_at - ttl * 2 / 3
         self.is_released = False
+        self.is_stopping = False
         self.lost = DeadlineEvent(self.time_until_lost)
         self._expires_at = expires_at
         self._pending_releases: set[object] = set()
@@ -101,6 +104,23 @@ class LeaseState:
     def is_held(self) -> bool:
         return not self.is_released and not self.lost.is_set()
 
+    @property
+    def needs_renewal(self) -> bool:
+        if self.is_held:
+            return True
+        has_ended = self.is_released or self._is_renewal_rejected or self.time_until_lost() <= 0
+        return self.is_stopping and not has_ended
+
+    def stop_work(self) -> None:
+        """Reports the lease as lost, but lets renewals continue, so that no other holder starts beside the work."""
+        if not self.is_released:
+            self.is_stopping = True
+            self.lost.set()
+
+    def loss(self) -> LeaseLost:
+        detail = "The work was asked to stop, because its client was closed or its consumer was stopped."
+        return LeaseLost({"code": "lease-lost", "detail": detail} if self.is_stopping else None)
+
     def time_until_lost(self) -> float:
         if self.is_released:
             return math.inf
@@ -110,11 +130,11 @@ class LeaseState:
         if self.is_inherited:
             raise LeaseLost({"code": "lease-lost", "detail": "The lease belongs to the process that forked this one."})
         if not self.is_held:
-            raise LeaseLost()
+            raise self.loss()
 
     def extend(self, sent_at: float, duration: float) -> None:
         """Applies a renewal. Responses can arrive out of order, but none shortens a lease. A lost lease stays lost."""
-        if self.is_held:
+        if self.needs_renewal:
             self._expires_at = max(self._expires_at, sent_at + duration)
             self.renew_at = self._expires_at - duration * 2 / 3
 

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import threading
-import contextlib
 import math
 import os
 import ssl
@@ -48,8 +47,8 @@ class Client:
     ``Unavailable`` (the call was not applied) or ``OutcomeUnknown`` (the call may have been applied).
 
     Args:
-        url: The base URL, which may have a path, or a list of instances to fail over between. The default is
-            ``LOCKSERVICE_URL``, or else ``http://127.0.0.1:8080``.
+        url: The base URL, which may have a path, or several instances to fail over between, as a list or separated by
+            commas. The default is ``LOCKSERVICE_URL``, or else ``http://127.0.0.1:8080``.
         key: The API key or bearer token, or a function that returns the current token. The function is called before
             every request, on any thread or on the event loop, so it should cache the token. If neither ``key`` nor
             ``key_file`` is given, the client uses ``LOCKSERVICE_KEY``, or else ``LOCKSERVICE_KEY_FILE``.
@@ -81,7 +80,9 @@ class Client:
     ) -> None:
         if url is None:
             url = os.environ.get("LOCKSERVICE_URL") or "http://127.0.0.1:8080"
-        instances = [Endpoint(one) for one in ([url] if isinstance(url, str) else url)]
+        if isinstance(url, str):
+            url = [one.strip() for one in url.split(",") if one.strip()]
+        instances = [Endpoint(one) for one in url]
         credentials = Credentials(
             key=key,
             key_file=key_file,
@@ -105,7 +106,12 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Releases this process's leases and closes the connections. Pending and later calls raise ``RuntimeError``."""
+        """Reports this process's leases as lost, and ends them. Pending and later calls raise ``RuntimeError``.
+
+        The lease of a ``with`` block, a function or a message handler is renewed until that work has ended, and is
+        released then. Other leases are released at once. This method waits up to 5 s for the work, and then for the
+        releases. If the work itself calls it, or a signal handler on the work's thread, it waits for neither.
+        """
         self._session.close()
 
     def lock(
@@ -251,13 +257,9 @@ class Client:
         .. note:: Preview: this API may change in a minor release.
         """
         request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
-        lease_manager = self._session.lease_manager
-        with contextlib.ExitStack() as pending:
-            for lease in lease_manager.find(_released_lease_ids([*then, *otherwise])):
-                pending.enter_context(lease.pending_release())
+        with self._session.lease_manager.ending(_ended_lease_ids([*then, *otherwise])) as ended:
             result = parse(models.TransactionResult, self._session.send(request))
-            for lease in lease_manager.find(_released_lease_ids(then if result.succeeded else otherwise)):
-                lease_manager.forget(lease)
+            ended.extend(_ended_lease_ids(then if result.succeeded else otherwise))
         return result
 
     def locks(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.LockState]:
@@ -318,6 +320,12 @@ class Client:
         return self._session.transport.events(with_query("/v1/config", prefix=prefix))
 
 
-def _released_lease_ids(operations: Sequence[Mapping[str, Any]]) -> list[object]:
-    releases = [operation.get("release") for operation in operations]
-    return [release.get("leaseId") for release in releases if isinstance(release, Mapping)]
+def _ended_lease_ids(operations: Sequence[Mapping[str, Any]]) -> list[object]:
+    lease_ids = []
+    for operation in operations:
+        match operation:
+            case {"release": {"leaseId": released}}:
+                lease_ids.append(released)
+            case {"ack": {"leaseIds": [*acknowledged]}}:
+                lease_ids += acknowledged
+    return lease_ids

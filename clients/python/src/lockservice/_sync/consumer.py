@@ -69,10 +69,8 @@ class Consumer:
             give_up_at = now() + CANCELLATION_TIME
             for thread in self._threads:
                 thread.join(max(0, give_up_at - now()))
-        # A thread cannot be interrupted, so a handler that ignores ``message.lost`` is left running.
+        # A thread cannot be interrupted, so a handler that ignores ``message.lost`` is left running, with its message.
         stuck = self._handling.copy()
-        for message in stuck:
-            self._deliveries.abandon(message)
         for thread in self._threads:
             if thread not in stuck.values():
                 thread.join()

@@ -11,14 +11,14 @@ from dataclasses import replace
 
 from .._callbacks import IncompleteCall
 from .._clock import Duration, now, to_ms, to_seconds
-from .._http.messages import Request, ending_request, json_request, lease_request
+from .._http.messages import Request, ending_request, lease_request, renewing_request
 from .._json import duration_fields, fields, parse
 from .._leases.manager import MAX_MESSAGES_PER_REQUEST
 from .._leases.message import Message, RejectMessage, ReleaseMessage
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, ServiceError
 from .resource import Resource
-from .runtime import sleep
+from .runtime import current_caller, sleep
 
 _log = logging.getLogger("lockservice")
 
@@ -47,7 +47,6 @@ class Deliveries:
         self._lease_manager = queue._session.lease_manager
         self._renewer = self._lease_manager.message_renewer(queue._path(), to_ms(self._lease))
         self._stopped_at = math.inf
-        self._cancelled: set[Message] = set()
 
     def begin_stopping(self) -> None:
         """Limits the retries of every ack and nack, including those in flight. Any thread may call this."""
@@ -60,16 +59,15 @@ class Deliveries:
     def try_start(self, message: Message) -> bool:
         """Returns whether the message's handler may run. If not, the caller must ``abandon`` the message."""
         is_stopping = self._stopped_at < math.inf or (self._stop is not None and self._stop.is_set())
-        message._is_started = not is_stopping and message._state.is_held
+        is_open = self._lease_manager.begin_work(message._state, current_caller())
+        message._is_started = is_open and not is_stopping and message._state.is_held
         return message._is_started
 
     def cancel(self, message: Message) -> None:
         """Tells a handler that has outlasted the shutdown timeout to stop. Its message will not be acknowledged."""
-        template = "The consumer of %r is stopping, so the handler of message %s is cancelled and the message returned."
+        template = "The consumer of %r is stopping, so the handler of message %s is cancelled."
         _log.warning(template, self._queue.name, message.message_id)
-        self._cancelled.add(message)
-        self._renewer.remove(message._state)
-        message.lost.set()
+        message._state.stop_work()
 
     def dequeue(self, max_messages: int, wait: float) -> list[Message]:
         session = self._queue._session
@@ -112,7 +110,7 @@ class Deliveries:
 
     def settle(self, message: Message, failure: BaseException | None) -> None:
         """Acknowledges the message, or returns it to the queue if its handler raised ``failure`` or lost the lease."""
-        if message in self._cancelled:
+        if message._state.is_stopping:
             self.abandon(message)
             return
         # A handler may react to ``message.lost`` by returning early. That event is set while a fifth of the lease still
@@ -124,6 +122,9 @@ class Deliveries:
         body: dict[str, object] = {"leaseIds": [message.lease_id]}
         if failure is not None:
             body |= self._report_failure(message, failure)
+        if message._state.is_released:  # The handler has settled the message itself, for example in a transaction.
+            self.abandon(message)
+            return
         started_at = now()
         request = ending_request(self._queue._path("ack" if failure is None else "nack"), body)
         request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
@@ -133,6 +134,7 @@ class Deliveries:
             except ServiceError as error:
                 _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
             self._stop_renewing(message)
+        self._lease_manager.end_work(message._state)
 
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""
@@ -140,6 +142,7 @@ class Deliveries:
             message.lost.set()  # A cancelled handler may have left work running on another thread.
             outcome = "failed" if message._is_started else "released"
             self._lease_manager.return_messages(self._queue._path(), [message.lease_id], outcome)
+        self._lease_manager.end_work(message._state)
 
     def _report_failure(self, message: Message, failure: BaseException) -> dict[str, object]:
         """Logs a handler's exception, unless it is routine, and returns the fields of the nack."""
@@ -149,6 +152,7 @@ class Deliveries:
             template = "The handler failed on message %s of %r, delivery %d."
             _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
         reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")
+        reason = reason.encode(errors="backslashreplace").decode()  # A file name can contain lone surrogates.
         if isinstance(failure, RejectMessage):
             return {"outcome": "rejected", "reason": reason}
         return {"reason": reason, **duration_fields(delay=self._retry_delay)}
@@ -161,9 +165,7 @@ class Deliveries:
         lease_ids = [message.lease_id for message in messages]
         body = {"leaseIds": lease_ids, "leaseMs": to_ms(self._lease)}
         try:
-            response = self._queue._session.transport.send(
-                json_request("POST", self._queue._path("extend"), body)
-            )
+            response = self._queue._session.transport.send(renewing_request(self._queue._path("extend"), body))
         except LeaseLost:
             return [], now()
         except BaseException:

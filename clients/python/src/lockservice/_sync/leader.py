@@ -39,5 +39,8 @@ def run_while_leader(election: Election, function: LeaderFunction[T], stop: thre
                 if not leadership.lost.is_set() or leadership._state.is_inherited:
                     raise
                 unexpected = not isinstance(error, LeaseLost)
-                _log.warning("Lost the leadership of %r, campaigning again.", election.name, exc_info=unexpected)
+                if not election._session.lease_manager.is_closed:
+                    _log.warning("Lost the leadership of %r, campaigning again.", election.name, exc_info=unexpected)
+                elif unexpected:
+                    raise
     return None

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar, cast
 
 from .._clock import Duration, to_ms, to_seconds, wait_seconds
-from .._http.messages import json_request
+from .._http.messages import renewing_request
 from .._leases.state import LeaseState
-from ..errors import LeaseLost, OutcomeUnknown
+from ..errors import OutcomeUnknown
 from .resource import Resource
 from .runtime import (
     LostEvent,
@@ -65,7 +65,7 @@ class Lease:
 
     @property
     def lost(self) -> LostEvent:
-        """Set when the lease was revoked, or when only a fifth of its TTL remains because renewals failed."""
+        """Set when the lease was revoked, the client was closed, or failed renewals leave only a fifth of the TTL."""
         return lost_event(self._state)
 
     @property
@@ -85,7 +85,7 @@ class Lease:
     def renew(self) -> None:
         """Renews the lease now, in addition to the automatic renewals. Raises ``LeaseLost`` if it has ended."""
         self.check()
-        request = json_request("POST", "/v1/leases/renew", {"leaseIds": [self.lease_id]})
+        request = renewing_request("/v1/leases/renew", {"leaseIds": [self.lease_id]})
         response = self._session.transport.send(request)
         if renewed := response.json()["renewed"]:
             self._state.extend(response.sent_at, renewed[0]["ttlMs"] / 1000)
@@ -101,6 +101,9 @@ class Lease:
         wait_for_cleanup(self._session.lease_manager.release(self._state))
 
     def __enter__(self: LeaseT) -> LeaseT:
+        if not self._session.lease_manager.begin_work(self._state, current_caller()):
+            self._end_work()
+            raise RuntimeError("The client is closed.")
         self._block.enter_context(interrupt_on_loss(self._state))
         return self
 
@@ -108,9 +111,15 @@ class Lease:
         try:
             self._block.__exit__(error_type, error, traceback)
         finally:
-            self.release()
+            self._end_work()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
-            raise LeaseLost()
+            raise self._state.loss()
+
+    def _end_work(self) -> None:
+        try:
+            self.release()
+        finally:
+            self._session.lease_manager.end_work(self._state)
 
 
 class Acquirable(Resource, Generic[LeaseT]):
@@ -144,8 +153,9 @@ class Acquirable(Resource, Generic[LeaseT]):
 
     def __enter__(self) -> LeaseT:
         lease = self._acquire()
+        lease.__enter__()
         self._entered.setdefault(current_caller(), []).append(lease)
-        return lease.__enter__()
+        return lease
 
     def __exit__(self, error_type: Any, error: BaseException | None, traceback: Any) -> None:
         caller = current_caller()

@@ -35,9 +35,10 @@ class Turn(Lease):
         """
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
+        request = keyed_request("PUT", self._resource._path(), body)
         with self._state.pending_release():
             try:
-                self._session.send(keyed_request("PUT", self._resource._path(), body))
+                self._session.send(request)
             except LeaseLost:
                 if self.is_held:
                     self._state.lost.set()

@@ -43,7 +43,7 @@ class Queue(Resource):
         """Enqueues a message exactly once. Raises ``QueueFull`` at the maximum length.
 
         Args:
-            body: Any JSON-serializable value.
+            body: A JSON value. Anything that would not arrive whole raises ``TypeError`` or ``ValueError``.
             priority: 0 (the default) to 9. Higher priorities are delivered first.
             delay: The time before the message can be delivered.
             ttl: The time after which the message is dropped if it has not been processed.
@@ -92,7 +92,8 @@ class Queue(Resource):
             retry_delay: A fixed delay before a message is delivered again after its handler has failed. By
                 default the delay doubles with each failure, starting at the queue's ``backoff`` (1 s unless set).
             shutdown_timeout: How long running handlers may continue once the consumer is stopping, or ``math.inf``.
-                Then ``message.lost`` is set, a task is cancelled, and the message is returned within 3 s.
+                Then ``message.lost`` is set, a task is cancelled, and the message is returned when its handler ends.
+                This method waits 3 s for that.
             stop: The event that ends the consumer.
 
         Raises:
@@ -118,8 +119,7 @@ class Queue(Resource):
         """
         if not messages:
             return
-        request = ending_request(self._path("ack"), {"leaseIds": [message.lease_id for message in messages]})
-        if lost := (self._session.transport.send(request)).lost_leases():
+        if lost := self._settle("ack", messages, {}):
             ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
             raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
 
@@ -136,8 +136,7 @@ class Queue(Resource):
         dead letters at once. ``reason`` is stored in each message's delivery history.
         """
         if messages:
-            body = fields(lease_ids=[message.lease_id for message in messages], outcome=outcome, reason=reason)
-            self._session.send(ending_request(self._path("nack"), body | duration_fields(delay=delay)))
+            self._settle("nack", messages, fields(outcome=outcome, reason=reason) | duration_fields(delay=delay))
 
     def get(self) -> QueueState:
         """Returns the message counts and the settings."""
@@ -207,6 +206,15 @@ class Queue(Resource):
     def remove(self, *, reason: str | None = None) -> None:
         """Deletes the queue with all its messages."""
         self._delete(reason=reason)
+
+    def _settle(self, action: str, messages: Sequence[Message], options: Mapping[str, Any]) -> list[str]:
+        """Sends an ack or nack, which a consumer then does not repeat. Returns the ids of the lost leases."""
+        lease_ids = [message.lease_id for message in messages]
+        request = ending_request(self._path(action), {"leaseIds": lease_ids, **options})
+        with self._session.lease_manager.ending(lease_ids) as ended:
+            lost = (self._session.transport.send(request)).lost_leases()
+            ended.extend(set(lease_ids) - set(lost))
+        return lost
 
     def _enqueue(self, body: object, traceparent: str | None) -> Any:
         request = keyed_request("POST", self._path("enqueue"), body)
