@@ -73,8 +73,12 @@ export class Attempt {
     }
   }
 
-  async readAll(response: HttpResponse): Promise<CompleteResponse> {
+  async readAll(response: HttpResponse, onHeartbeats?: () => void): Promise<CompleteResponse> {
     const hasHeartbeats = response.status === 202 && response.header("Preference-Applied")?.includes("heartbeat");
+    if (hasHeartbeats) {
+      onHeartbeats?.();
+    }
+
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.read(response)) {
       chunks.push(chunk);

@@ -94,8 +94,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Cancels all waits, consumers and watchers, and releases all leases. It aborts the leases' signals but does not wait for work that is
-   * running under them, so stop that work first. A closed client cannot acquire leases.
+   * Cancels all waits, queued calls, consumers and watchers, and reports the leases as lost. A closed client cannot acquire leases.
+   *
+   * The lease of a callback, a message handler or an `await using` block is renewed until that work has ended, and is released then. Other
+   * leases are released at once. This method waits up to 5 s for the work, unless one of those callbacks or handlers calls it.
    */
   close(): Promise<void> {
     this.#requester.close();

@@ -19,13 +19,16 @@ let suspendedMs = 0;
  * and ends leases early, which is safe. Setting it back has no effect.
  */
 export function now(): number {
+  // Reading the monotonic clock on both sides keeps a preemption between the readings from looking like a suspend.
+  const before = performance.now();
+  const time = reference();
   const awake = performance.now();
-  const ahead = reference() - awake;
+  const ahead = time - awake;
   if (ahead - offset > SUSPEND_THRESHOLD_MS) {
     suspendedMs += ahead - offset;
   }
 
-  offset = ahead;
+  offset = time - before;
   return awake + suspendedMs;
 }
 
@@ -46,14 +49,30 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
+/** The calls that share a signal also share one event listener, because Node.js warns of a leak when a signal has more than ten. */
+const subscribers = new WeakMap<AbortSignal, Set<() => void>>();
+
+function notifySubscribers(this: AbortSignal): void {
+  subscribers.get(this)?.forEach((notify) => notify());
+}
+
 /** Calls `listener` when the signal is aborted, or at once if it already is. Returns a function that removes the listener. */
 export function onAbort(signal: AbortSignal | undefined, listener: (reason: unknown) => void): () => void {
-  const notify = () => listener(signal!.reason);
   if (signal?.aborted) {
-    notify();
-  } else {
-    signal?.addEventListener("abort", notify, { once: true });
+    listener(signal.reason);
   }
 
-  return () => signal?.removeEventListener("abort", notify);
+  if (!signal || signal.aborted) {
+    return () => {};
+  }
+
+  const notify = () => listener(signal.reason);
+  const all = subscribers.get(signal) ?? new Set();
+  subscribers.set(signal, all.add(notify));
+  signal.addEventListener("abort", notifySubscribers, { once: true });
+  return () => {
+    if (all.delete(notify) && all.size === 0) {
+      signal.removeEventListener("abort", notifySubscribers);
+    }
+  };
 }

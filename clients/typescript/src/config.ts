@@ -10,7 +10,7 @@ const POLL_MS = 30_000;
 
 /** A configuration value and its version tag. */
 export interface ConfigValue<T = unknown> {
-  /** Parsed JSON, a string for other text types, or else a `Uint8Array`. Integers beyond the safe range of `number` are `bigint`s. */
+  /** Parsed JSON, a string for other UTF-8 text, or else a `Uint8Array`. Integers beyond the safe range of `number` are `bigint`s. */
   value: T;
   /** Pass this tag as `ifMatch` to write only if the value has not changed since this version. */
   etag: string;
@@ -118,7 +118,11 @@ function readValue<T>(response: Response): ConfigValue<T> {
   if (/^application\/(.+\+)?json/.test(type)) {
     value = readJson(response);
   } else if (type.startsWith("text/")) {
-    value = new TextDecoder().decode(response.body);
+    try {
+      value = new TextDecoder("utf-8", { fatal: true }).decode(response.body);
+    } catch {
+      // Text in another encoding is returned as bytes, because decoding it would replace characters.
+    }
   }
 
   return { value: value as T, etag: response.header("ETag") ?? "" };

@@ -59,7 +59,7 @@ export interface ConsumeOptions {
   retryDelayMs?: number;
   /**
    * How long running handlers may continue once the consumer is stopping, or `Infinity`. Their `lease.signal` is then aborted, and their
-   * messages are returned to the queue within 3 s. Default: 20,000.
+   * messages are returned to the queue when they end. `consume` waits 3 s for that. Default: 20,000.
    */
   shutdownTimeoutMs?: number;
   /** Stops the consumer gracefully: it takes no more messages and waits for the running handlers. */
@@ -189,12 +189,14 @@ export class Consumer<T> {
     }
 
     for (const message of messages) {
-      const task = this.#handle(message, leasedAt).finally(() => this.#handling.delete(task));
+      const handled = new Promise<void>((resolve, reject) => this.#handle(message, leasedAt, resolve).then(resolve, reject));
+      const task = handled.finally(() => this.#handling.delete(task));
       this.#handling.add(task);
     }
   }
 
-  async #handle(message: Message<T>, leasedAt: number): Promise<void> {
+  /** `onStuck` is called if the handler ignores its cancellation. It then keeps its message, but the consumer no longer waits for it. */
+  async #handle(message: Message<T>, leasedAt: number, onStuck: () => void): Promise<void> {
     const { leaseId } = message;
     const lease = new Lease({ leaseId, fencingToken: 0, ttlMs: this.#leaseMs }, this.#leaseMs / 5, leasedAt + this.#leaseMs, {
       renew: async (lease) => this.#renewer.apply([lease], await this.#extend([leaseId])),
@@ -207,21 +209,27 @@ export class Consumer<T> {
         throw new ReleaseMessage(0);
       }
 
-      await this.#runHandler(message, lease);
+      await this.#runHandler(message, lease, onStuck);
       // A handler may react to its aborted signal by returning early. The signal is aborted shortly before the lease expires, so the
       // service would still accept an ack and delete the unfinished message.
-      lease.check();
+      if (lease.wasLost) {
+        lease.check();
+      }
     } catch (error) {
       settlement = this.#post("nack", { leaseIds: [leaseId], ...this.#reportFailure(error, message, lease) });
     }
 
     try {
-      await this.#settle(settlement);
+      // The handler may have settled the message itself, for example in a transaction.
+      if (!lease.wasReleased) {
+        await this.#leases.track(this.#settle(settlement));
+      }
     } catch (error) {
       void this.#report(error, message);
     } finally {
       lease.markReleased();
       this.#renewer.remove(lease);
+      this.#leases.work.end(lease);
     }
   }
 
@@ -231,31 +239,33 @@ export class Consumer<T> {
       return { outcome: "released", delayMs: Math.ceil(error.delayMs) };
     }
 
-    void this.#report(error, message);
     const reason = describe(error);
+    if (error instanceof HandlerCancelled) {
+      return { delayMs: 0, reason };
+    }
+
+    void this.#report(error, message);
     // After a loss, the handler may have mistaken its aborted signal for a fault of the message.
     if (error instanceof RejectMessage && lease.isHeld) {
       return { outcome: "rejected", reason };
     }
 
-    return { delayMs: error instanceof HandlerCancelled ? 0 : this.#options.retryDelayMs, reason };
+    return { delayMs: this.#options.retryDelayMs, reason };
   }
 
-  /** Throws `HandlerCancelled` if the handler outlasts the shutdown timeout, however it ends and even if it does not end. */
-  async #runHandler(message: Message<T>, lease: Lease): Promise<void> {
+  /** Throws `HandlerCancelled` if the handler outlasts the shutdown timeout, however it ends. */
+  async #runHandler(message: Message<T>, lease: Lease, onStuck: () => void): Promise<void> {
     let cancelled: HandlerCancelled | undefined;
     let giveUp: ReturnType<typeof setTimeout> | undefined;
-    let stopTimer!: () => void;
-    const givenUp = new Promise<void>((resolve) => {
-      stopTimer = this.#afterStopping(this.#options.shutdownTimeoutMs ?? 20_000, () => {
-        cancelled = new HandlerCancelled();
-        giveUp = setTimeout(resolve, CANCELLATION_MS);
-        lease.interrupt(cancelled);
-        lease.markLost();
-      });
+    const stopTimer = this.#afterStopping(this.#options.shutdownTimeoutMs ?? 20_000, () => {
+      cancelled = new HandlerCancelled();
+      giveUp = setTimeout(onStuck, CANCELLATION_MS);
+      lease.interrupt(cancelled);
+      lease.stopWork();
+      void this.#report(cancelled, message);
     });
     try {
-      checkCompleted("The handler", await Promise.race([this.#handler(message, lease), givenUp]));
+      checkCompleted("The handler", await this.#leases.work.call(lease, () => this.#handler(message, lease)));
     } catch (error) {
       throw cancelled ?? error;
     } finally {
@@ -285,7 +295,7 @@ export class Consumer<T> {
     const { onError } = this.#options;
     const subject = `message ${message.messageId} of queue "${this.#queue}"`;
     if (!onError) {
-      this.#requester.warn(`${subject} was not acknowledged: ${(error instanceof Error && error.stack) || describe(error)}`);
+      this.#requester.warn(`processing ${subject} failed: ${(error instanceof Error && error.stack) || describe(error)}`);
       return;
     }
 
@@ -303,7 +313,7 @@ export class Consumer<T> {
 
   async #extend(leaseIds: string[], send = (request: Request) => this.#requester.send(request)): Promise<Renewal> {
     try {
-      const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), idempotent: true });
+      const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), renewsLeases: true });
       const lost = new Set(readJson<Schemas["ExtendReply"]>(response).lost);
       return { sentAt: response.sentAt, ttls: new Map(leaseIds.filter((id) => !lost.has(id)).map((id) => [id, this.#leaseMs])) };
     } catch (error) {
@@ -349,7 +359,7 @@ function checkConsumeOptions(options: ConsumeOptions): void {
 /** Converts anything that a handler can throw into text. */
 function describe(error: unknown): string {
   try {
-    return String(error);
+    return String(error).replace(/\p{Surrogate}/gu, "\uFFFD");
   } catch {
     return "Handler failed";
   }

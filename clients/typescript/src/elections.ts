@@ -106,7 +106,7 @@ export class Elections {
     onAbort(leadership.signal, (reason) => term.abort(reason));
     let failure = "";
     try {
-      const result = checkCompleted("The task", await task(term.signal, leadership));
+      const result = checkCompleted("The task", await this.#leases.work.call(leadership, () => task(term.signal, leadership)));
       if (!leadership.wasLost && !cancelled.aborted) {
         return { result };
       }

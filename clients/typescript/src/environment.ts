@@ -16,6 +16,11 @@ interface FileSystem {
   readFileSync(path: string, encoding: "utf8"): string;
 }
 
+interface AsyncContext<T> {
+  run<R>(value: T, callback: () => R): R;
+  getStore(): T | undefined;
+}
+
 /** Loads a module of Node.js without an `import`, which browsers and bundlers could not resolve. Throws where it is unavailable. */
 function builtinModule<T>(name: string): T {
   return (process as unknown as { getBuiltinModule(name: string): T }).getBuiltinModule(name);
@@ -25,6 +30,16 @@ function builtinModule<T>(name: string): T {
 export function fromOs<T>(read: (os: OperatingSystem) => T): T | undefined {
   try {
     return read(builtinModule("node:os"));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns an `AsyncLocalStorage`, or undefined where that is unavailable. */
+export function createAsyncContext<T>(): AsyncContext<T> | undefined {
+  try {
+    const { AsyncLocalStorage } = builtinModule<{ AsyncLocalStorage: new () => AsyncContext<T> }>("node:async_hooks");
+    return new AsyncLocalStorage();
   } catch {
     return undefined;
   }

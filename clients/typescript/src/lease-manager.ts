@@ -7,6 +7,7 @@ import { type Renewal, Renewer } from "./renewer.js";
 import { readJson, type Request, type Response } from "./request.js";
 import type { Requester } from "./requester.js";
 import { RevocationListener } from "./revocation-listener.js";
+import { RunningWork } from "./work.js";
 
 const MAX_LEASES_PER_REQUEST = 1000;
 const DEFAULT_TTL_MS = 30_000;
@@ -30,6 +31,7 @@ export type WaitedGrant = Grant & { waitedMs: number };
 
 /** Acquires, renews and releases the leases of one client. */
 export class LeaseManager implements LeaseOperations {
+  readonly work = new RunningWork();
   readonly #requester: Requester;
   readonly #renewer: Renewer;
   /** The path of the request that acquired each lease. */
@@ -81,11 +83,11 @@ export class LeaseManager implements LeaseOperations {
     const unsubscribe = onAbort(signal, (reason) => lease.interrupt(reason));
     let result: T;
     try {
-      result = checkCompleted("The callback", await work(lease));
+      result = checkCompleted("The callback", await this.work.call(lease, () => work(lease)));
     } catch (cause) {
       await lease.release();
       if (lease.wasLost && !(cause instanceof LeaseLost)) {
-        throw new LeaseLost(clientProblem("lease-lost", "The lease expired or was revoked while the callback ran.", 410), { cause });
+        throw new LeaseLost(clientProblem("lease-lost", "The lease was lost while the callback ran.", 410), { cause });
       }
 
       throw cause;
@@ -138,7 +140,7 @@ export class LeaseManager implements LeaseOperations {
     } finally {
       for (const lease of leases) {
         lease.endPendingRelease();
-        if (!lease.isHeld) {
+        if (!lease.needsRenewal) {
           this.#renewer.remove(lease);
         }
       }
@@ -146,13 +148,17 @@ export class LeaseManager implements LeaseOperations {
   }
 
   find(leaseId: string): Lease | undefined {
-    return this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
+    return this.work.find(leaseId) ?? this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
   }
 
   /** Stops renewing a lease that its holder has ended with another request, such as a transaction. */
   forget(lease: Lease): void {
     lease.confirmReleased();
     this.#renewer.remove(lease);
+  }
+
+  beginWork(lease: Lease): void {
+    this.work.begin(lease);
   }
 
   async renew(lease: Lease): Promise<void> {
@@ -162,6 +168,7 @@ export class LeaseManager implements LeaseOperations {
 
   async release(lease: Lease, remainingMs: number): Promise<boolean> {
     this.#renewer.remove(lease);
+    this.work.end(lease);
     return this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
   }
 
@@ -172,15 +179,16 @@ export class LeaseManager implements LeaseOperations {
     return tracked;
   }
 
-  /** Releases all leases. Their signals are aborted first, because work may still be running under them. */
+  /** Asks all work to stop, and releases the leases that no work owns. The others are released when their work ends. */
   async close(): Promise<void> {
     for (const lease of this.#renewer.leases) {
-      const { remainingMs } = lease;
-      lease.markLost();
-      this.#renewer.remove(lease);
-      void this.track(this.#release(lease.leaseId, remainingMs, this.#routes.get(lease)));
+      lease.stopWork();
+      if (!this.work.find(lease.leaseId)) {
+        void lease.release();
+      }
     }
 
+    await this.work.drain();
     while (this.#pending.size > 0) {
       await Promise.allSettled(this.#pending);
     }
@@ -267,7 +275,7 @@ export class LeaseManager implements LeaseOperations {
 }
 
 function renewRequest(leaseIds: string[]): Request {
-  return { method: "POST", path: "/v1/leases/renew", body: { leaseIds }, idempotent: true };
+  return { method: "POST", path: "/v1/leases/renew", body: { leaseIds }, renewsLeases: true };
 }
 
 function readRenewal(response: Response): Renewal {

@@ -23,6 +23,8 @@ export interface Grant {
 
 /** The requests behind a lease's methods. */
 export interface LeaseOperations {
+  /** Records that a block owns the lease until it is released. */
+  beginWork?(lease: Lease): void;
   renew(lease: Lease): Promise<void>;
   /** Never rejects. Returns false if the service reports that the lease had already ended. */
   release(lease: Lease, remainingMs: number): Promise<boolean>;
@@ -40,6 +42,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   #state: "held" | "lost" | "released" = "held";
   #releasing: Promise<void> | undefined;
   #lossReported = false;
+  #isStopping = false;
   #pendingReleases = 0;
   #isRenewalRejected = false;
   #expiresAt: number;
@@ -129,11 +132,18 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
    * Releases the lease at the end of an `await using` block. Throws `LeaseLost` if the lease was lost before the block ended, unless
    * `check()` has already reported the loss.
    */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.release();
-    if (this.wasLost && !this.#lossReported) {
-      this.check();
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    // `await using` reads this property at the start of the block. That is the only sign that a block owns the lease.
+    if (this.isHeld) {
+      this.#operations.beginWork?.(this);
     }
+
+    return async () => {
+      await this.release();
+      if (this.wasLost && !this.#lossReported) {
+        this.check();
+      }
+    };
   }
 
   /** What `console.log` prints in Node.js. @internal */
@@ -146,9 +156,31 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     return !this.isHeld && this.#state === "lost";
   }
 
+  /** @internal */
+  get wasReleased(): boolean {
+    return this.#state === "released";
+  }
+
+  /** @internal */
+  get needsRenewal(): boolean {
+    return this.isHeld || (this.#isStopping && this.remainingMs > 0);
+  }
+
+  /** Reports the lease as lost, but lets renewals continue, so that no other holder starts beside the work. @internal */
+  stopWork(): void {
+    if (this.isHeld) {
+      const detail = "The work was asked to stop, because its client was closed or its consumer was stopped.";
+      this.#endError = new LeaseLost(clientProblem("lease-lost", detail, 410));
+      this.#isStopping = true;
+      this.#state = "lost";
+      clearTimeout(this.#timer);
+      this.#abort();
+    }
+  }
+
   /** Records a renewal. No renewal shortens a lease, so the order of the responses does not matter. @internal */
   extend(expiresAt: number): void {
-    if (this.isHeld) {
+    if (this.needsRenewal) {
       this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
       this.#scheduleExpiry();
     }

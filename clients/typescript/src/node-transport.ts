@@ -1,11 +1,14 @@
+import { closeSync, openSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { BlockList, isIP, type Socket } from "node:net";
+import { devNull } from "node:os";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
 import { getProxyForUrl } from "proxy-from-env";
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { onAbort } from "./clock.js";
+import { isOutOfFiles } from "./problems.js";
 
 const localAddresses = new BlockList();
 localAddresses.addSubnet("127.0.0.0", 8);
@@ -54,6 +57,19 @@ function isLoopback(hostname: string): boolean {
   return family === 0 ? /(^|\.)localhost\.?$/.test(hostname) : localAddresses.check(address, family === 6 ? "ipv6" : "ipv4");
 }
 
+/** Without a free file, the system's resolver may report that the host does not exist. */
+function realCause(error: NodeJS.ErrnoException): unknown {
+  if (error.syscall === "getaddrinfo") {
+    try {
+      closeSync(openSync(devNull, "r"));
+    } catch (cause) {
+      return isOutOfFiles(cause) ? cause : error;
+    }
+  }
+
+  return error;
+}
+
 function send(
   url: URL,
   agent: http.Agent,
@@ -84,7 +100,7 @@ function send(
     };
 
     onAbort(attempt.signal, fail);
-    request.on("error", fail);
+    request.on("error", (error) => fail(realCause(error)));
     request.once("proxyConnect", ({ statusCode }: { statusCode: number }) => {
       if (statusCode !== 200) {
         fail(new Error(`the proxy rejected the tunnel with status ${statusCode}`));
@@ -94,7 +110,7 @@ function send(
     request.once("socket", (socket: Socket & { secureConnecting?: boolean }) => {
       if (socket.secureConnecting || socket.connecting) {
         socket.once(socket.secureConnecting ? "secureConnect" : "connect", write);
-      } else {
+      } else if (!socket.destroyed) {
         write();
       }
     });

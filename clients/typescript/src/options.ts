@@ -10,8 +10,8 @@ export interface Logger {
 /** The settings of a `Client`. All are optional. */
 export interface ClientOptions extends CredentialOptions {
   /**
-   * The base URL of the service, which may include a path. With several URLs, the client routes by resource and fails over.
-   * Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
+   * The base URL of the service, which may include a path. With several URLs, as an array or separated by commas, the client routes by
+   * resource and fails over. Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
    */
   url?: string | URL | readonly (string | URL)[] | undefined;
   /** How long a call is retried while the service is unavailable. A call with a longer `waitMs` is retried for that long. Default: 30,000. */
@@ -38,7 +38,8 @@ export type Settings = ReturnType<typeof resolveOptions>;
 export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
   const isUrl = typeof argument === "string" || argument instanceof URL || Array.isArray(argument);
   const options: ClientOptions = isUrl ? { url: argument } : checkOptions(argument as ClientOptions, OPTION_NAMES);
-  const urls = [options.url ?? environmentVariable("LOCKSERVICE_URL") ?? "http://127.0.0.1:8080"].flat().map(parseBaseUrl);
+  const url = options.url ?? environmentVariable("LOCKSERVICE_URL") ?? "http://127.0.0.1:8080";
+  const urls = (typeof url === "string" ? url.split(",").flatMap((item) => item.trim() || []) : [url].flat()).map(parseBaseUrl);
   if (urls.length === 0) {
     throw new TypeError("url must contain at least one URL.");
   }

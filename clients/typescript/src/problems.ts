@@ -65,6 +65,12 @@ export function leavesOutcomeUnknown(problem: Schemas["Problem"]): boolean {
   return isFromProxy(problem) || problem.status === 504 || problem.code === "idempotency-in-progress";
 }
 
+/** Whether the limit on open files caused the error. */
+export function isOutOfFiles(error: unknown): boolean {
+  const { code } = Object(Object(error).cause ?? error) as { code?: string };
+  return code === "EMFILE" || code === "ENFILE";
+}
+
 /** Browsers report a redirect as status 0. */
 function isFromProxy({ code, status }: Schemas["Problem"]): boolean {
   return code === `http-${status}` && (status >= 300 || status === 0);

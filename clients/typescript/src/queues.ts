@@ -113,7 +113,7 @@ export class Queues {
       method: "POST",
       path: resourcePath("queues", name, "extend"),
       body: { leaseIds, leaseMs },
-      idempotent: true,
+      renewsLeases: true,
     });
   }
 
@@ -186,9 +186,16 @@ export class Queues {
   }
 
   /** After an attempt with an unknown outcome, a lost lease may only mean that this attempt ended it, so the result is `allSettled`. */
-  async #settle<T>(name: string, operation: "ack" | "nack", body: object, allSettled: T): Promise<T> {
-    const response = await this.#requester.send({ method: "POST", path: resourcePath("queues", name, operation), body, endsLeases: true });
-    return response.mayBeDuplicate ? allSettled : readJson(response);
+  #settle<T extends { lost: string[] }>(name: string, operation: "ack" | "nack", body: { leaseIds: string[] }, allSettled: T): Promise<T> {
+    const path = resourcePath("queues", name, operation);
+    // If a handler settles its own message, the consumer must not do so again.
+    const handled = body.leaseIds.flatMap((leaseId) => this.#leases.work.find(leaseId) ?? []);
+    return this.#leases.withPendingRelease(handled, async () => {
+      const response = await this.#requester.send({ method: "POST", path, body, endsLeases: true });
+      const reply = response.mayBeDuplicate ? allSettled : readJson<T>(response);
+      handled.filter((lease) => !reply.lost.includes(lease.leaseId)).forEach((lease) => this.#leases.forget(lease));
+      return reply;
+    });
   }
 
   #post<T>(name: string, operation: string, body: object | undefined, reason?: string): Promise<T> {

@@ -18,6 +18,7 @@ export class Renewer {
   readonly #dueTimes = new Map<Lease, number>();
   readonly #batchSize: number;
   readonly #renew: Renew;
+  #wakesAt = Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Called when a lease was added or removed. */
@@ -32,15 +33,27 @@ export class Renewer {
     return [...this.#dueTimes.keys()];
   }
 
+  get size(): number {
+    return this.#dueTimes.size;
+  }
+
   add(lease: Lease): void {
-    this.#dueTimes.set(lease, now() + lease.remainingMs - (lease.ttlMs * 2) / 3);
-    this.#schedule();
+    const dueAt = now() + lease.remainingMs - (lease.ttlMs * 2) / 3;
+    this.#dueTimes.set(lease, dueAt);
+    // Scheduling visits every lease, which would make a burst of acquires take quadratic time.
+    if (dueAt < this.#wakesAt || this.#wakesAt < now()) {
+      this.#schedule();
+    }
+
     this.onChange?.();
   }
 
   remove(lease: Lease): void {
     this.#dueTimes.delete(lease);
-    this.#schedule();
+    if (this.size === 0) {
+      this.#schedule();
+    }
+
     this.onChange?.();
   }
 
@@ -60,7 +73,7 @@ export class Renewer {
       const ttlMs = ttls.get(lease.leaseId);
       if (ttlMs === undefined) {
         lease.renewalRejected();
-        if (!lease.isHeld) {
+        if (!lease.needsRenewal) {
           this.remove(lease);
         }
       } else {
@@ -73,7 +86,7 @@ export class Renewer {
   }
 
   #sendDue(): void {
-    for (const lease of this.leases.filter((lease) => !lease.isHeld)) {
+    for (const lease of this.leases.filter((lease) => !lease.needsRenewal)) {
       this.remove(lease);
     }
 
@@ -106,9 +119,11 @@ export class Renewer {
 
   #schedule(): void {
     clearTimeout(this.#timer);
-    if (this.#dueTimes.size > 0) {
-      const earliest = [...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b));
-      this.#timer = setTimeout(() => this.#sendDue(), Math.max(1, earliest - now()));
+    this.#wakesAt = [...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b), Infinity);
+    if (this.size > 0) {
+      this.#timer = setTimeout(() => this.#sendDue(), Math.max(1, this.#wakesAt - now()));
+      // A held lease has its own timer, which keeps the process alive. Work that never ends after `stopWork` must not do that.
+      this.#timer.unref?.();
     }
   }
 }

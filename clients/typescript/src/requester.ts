@@ -1,5 +1,6 @@
 import { checkDuration, checkOptions, checkSignal, checkString } from "./arguments.js";
 import { Attempt, type HttpRequest, type HttpResponse, MAX_SILENCE_MS, type Transport } from "./attempt.js";
+import { CallLimit, type Turn } from "./call-limit.js";
 import { now, onAbort, sleep } from "./clock.js";
 import type { Credential } from "./credentials.js";
 import { type Schemas, ServiceError } from "./errors.js";
@@ -10,6 +11,7 @@ import {
   clientProblem,
   hasProblemType,
   isInstanceFailure,
+  isOutOfFiles,
   isTransient,
   isWaitTimeout,
   leavesOutcomeUnknown,
@@ -19,6 +21,11 @@ import {
 import { queryString, readJson, type Request, type Response } from "./request.js";
 import { Instances } from "./routing.js";
 import { loadTransport } from "./transport.js";
+
+const MAX_CALLS = 64;
+
+/** How many calls that may wait are in flight without a heartbeat. More would slow the event loop, and with it the renewals. */
+const MAX_NEW_WAITS = 256;
 
 const FIRST_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
@@ -58,6 +65,9 @@ export class Requester {
   readonly #settings: Settings;
   readonly #instances: Instances;
   readonly #cancellations = new Set<AbortController>();
+  readonly #calls = new CallLimit(MAX_CALLS);
+  readonly #holderCalls = new CallLimit(MAX_CALLS);
+  readonly #newWaits = new CallLimit(MAX_NEW_WAITS);
   #transport: Promise<Transport> | undefined;
   #outageLoggedAt = -Infinity;
   #closeReason: Error | undefined;
@@ -128,7 +138,7 @@ export class Requester {
     } catch (error) {
       signal.throwIfAborted();
       const failure = error instanceof ServiceError ? error : toError(unreachable(baseUrl, attempt, error));
-      this.#blame(transport, baseUrl, attempt, failure.problem);
+      this.#blame(transport, baseUrl, attempt, failure.problem, error);
       throw failure;
     } finally {
       attempt.end();
@@ -162,9 +172,10 @@ export class Requester {
     return { signal: controller.signal, dispose };
   }
 
-  /** Aborts all waits. Other requests still work, so that leases can be released and messages acknowledged. */
+  /** Aborts all waits and queued calls. Other requests still work, so that leases can be released and messages acknowledged. */
   close(): void {
     this.#closeReason ??= new DOMException("The client is closed.", "AbortError");
+    this.#calls.failQueued(this.#closeReason);
     for (const controller of this.#cancellations) {
       controller.abort(this.#closeReason);
     }
@@ -198,35 +209,68 @@ export class Requester {
 
   /** Makes the attempts that share one idempotency key. */
   async #sendWithKey(request: Request, waitMs: number): Promise<Response> {
+    const { path } = request;
     const encoded = encode(request, Math.ceil(Math.min(waitMs, MAX_WAIT_MS)));
     if (needsKey(request)) {
       encoded.headers["Idempotency-Key"] = randomId();
     }
 
-    const replay = () =>
-      this.#retry({ path: request.path, signal: AbortSignal.timeout(REPLAY_TIMEOUT_MS) }, withShorterWait(encoded, 0), 0);
-    return this.#retry(request, encoded, waitMs, () => request.onAbandoned?.(replay));
+    const replay = () => {
+      const signal = AbortSignal.timeout(REPLAY_TIMEOUT_MS);
+      return this.#inTurn(this.#holderCalls, signal, (turn) => this.#retry({ path, signal }, withShorterWait(encoded, 0), 0, turn));
+    };
+    const onAbandoned = () => request.onAbandoned?.(replay);
+    return this.#inTurn(this.#limitFor(request, waitMs), request.signal, (turn) =>
+      this.#retry(request, encoded, waitMs, turn, onAbandoned),
+    );
+  }
+
+  #limitFor(request: Request, waitMs: number): CallLimit {
+    if (request.endsLeases || request.renewsLeases) {
+      return this.#holderCalls;
+    }
+
+    return waitMs > 0 ? this.#newWaits : this.#calls;
+  }
+
+  async #inTurn(limit: CallLimit, signal: AbortSignal | undefined, send: (turn: Turn) => Promise<Response>): Promise<Response> {
+    const turn = await limit.enter(signal);
+    return send(turn).finally(turn.end);
   }
 
   /**
    * Retries until the wait has elapsed and the retry timeout is used up. Time spent waiting in the service is not retry time. A write whose
    * duplicate could do harm is retried only while the service still knows the key of every attempt that may have been applied.
    */
-  async #retry(request: Request, encoded: Encoded, waitMs: number, onAbandoned?: () => void): Promise<Response> {
+  async #retry(request: Request, encoded: Encoded, waitMs: number, turn: Turn, onAbandoned?: () => void): Promise<Response> {
     const { signal } = request;
-    const waitEnd = now() + waitMs;
-    let retryEnd = now() + this.retryTimeoutMs;
+    const waitEnd = turn.startedAt + waitMs;
+    let retryEnd = turn.startedAt + this.retryTimeoutMs;
+    if (turn.outage && now() >= Math.max(waitEnd, retryEnd)) {
+      throw toError(clientProblem("unreachable", `Nothing was sent, because the calls ahead of this one failed. ${turn.outage.detail}`));
+    }
+
+    // A wait may last forever, so it gives up its turn when the heartbeats begin, or after the retry timeout.
+    const onLongWait = waitMs > 0 ? turn.end : undefined;
     let keyExpiresAt = Infinity;
     let backoffMs = FIRST_BACKOFF_MS;
     let failures = 0;
     let ambiguous: Schemas["Problem"] | undefined;
     try {
       for (let attempts = 1; ; attempts++) {
+        if (now() >= turn.startedAt + this.retryTimeoutMs) {
+          onLongWait?.();
+        }
+
         const remainingWaitMs = Math.max(0, waitEnd - now());
         const timeoutMs = Math.min(MAX_SILENCE_MS, remainingWaitMs + Math.max(MIN_ATTEMPT_MS, Math.max(waitEnd, retryEnd) - now()));
         const next = attempts > 1 && waitMs > 0 ? withShorterWait(encoded, remainingWaitMs) : encoded;
-        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, signal);
+        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, signal, onLongWait);
         const { problem } = result;
+        if (!result.isResendDue && !signal?.aborted) {
+          turn.record(problem);
+        }
+
         if (!problem) {
           return { ...result, mayBeDuplicate: ambiguous !== undefined };
         }
@@ -267,7 +311,8 @@ export class Requester {
           throw failure();
         }
 
-        if (waitMs > 0) {
+        // A resent wait can arrive before the service has noticed the end of the previous attempt. That is no fault.
+        if (waitMs > 0 && problem.code !== "idempotency-in-progress") {
           this.#logOutage(request.path, problem);
         }
 
@@ -287,14 +332,21 @@ export class Requester {
   }
 
   /** Reports a failure as a result with a `problem`, and a missing response as status 0. */
-  async #attempt(baseUrl: string, request: Encoded, waitMs: number, timeoutMs: number, signal?: AbortSignal): Promise<AttemptResult> {
+  async #attempt(
+    baseUrl: string,
+    request: Encoded,
+    waitMs: number,
+    timeoutMs: number,
+    signal?: AbortSignal,
+    onHeartbeats?: () => void,
+  ): Promise<AttemptResult> {
     const transport = await this.#loadTransport();
     signal?.throwIfAborted();
     const attempt = new Attempt(timeoutMs, signal);
     const resendTimer = waitMs > MAX_WAIT_MS ? setTimeout(() => attempt.end(), RESEND_INTERVAL_MS) : undefined;
     const sentAt = now();
     try {
-      const response = await attempt.readAll(await this.#exchange(transport, baseUrl, request, attempt));
+      const response = await attempt.readAll(await this.#exchange(transport, baseUrl, request, attempt), onHeartbeats);
       const { status } = response;
       if ((status >= 200 && status < 300) || status === 304) {
         return { ...response, sentAt };
@@ -305,7 +357,7 @@ export class Requester {
       return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem) };
     } catch (error) {
       const problem = unreachable(baseUrl, attempt, error);
-      this.#blame(transport, baseUrl, attempt, problem);
+      this.#blame(transport, baseUrl, attempt, problem, error);
       const isAmbiguous = attempt.mayHaveBeenSent;
       const isResendDue = attempt.isCancelled && !signal?.aborted;
       return { sentAt, status: 0, header: () => undefined, body: new Uint8Array(), problem, isAmbiguous, isResendDue };
@@ -316,8 +368,8 @@ export class Requester {
   }
 
   /** Records the problem of an attempt if it is evidence against that attempt's instance. */
-  #blame(transport: Transport, baseUrl: string, attempt: Attempt, problem: Schemas["Problem"]): void {
-    if (isInstanceFailure(problem) && attempt.hasCredential && !attempt.isCancelled) {
+  #blame(transport: Transport, baseUrl: string, attempt: Attempt, problem: Schemas["Problem"], cause?: unknown): void {
+    if (isInstanceFailure(problem) && attempt.hasCredential && !attempt.isCancelled && !isOutOfFiles(cause)) {
       this.#instances.fail(baseUrl);
       // Behind a TCP load balancer, pooled connections may lead to the same instance.
       transport.dropConnections?.(baseUrl);
@@ -374,7 +426,7 @@ function isWrite({ method = "GET" }: Request): boolean {
 }
 
 function needsKey(request: Request): boolean {
-  return isWrite(request) && !request.idempotent && !request.endsLeases;
+  return isWrite(request) && !request.idempotent && !request.endsLeases && !request.renewsLeases;
 }
 
 function encode(request: Request, waitMs: number): Encoded {
@@ -393,7 +445,9 @@ function encode(request: Request, waitMs: number): Encoded {
   }
 
   headers["Content-Type"] = body instanceof Uint8Array ? "application/octet-stream" : "application/json";
-  return { method, url, route, headers, body: body instanceof Uint8Array ? body : new TextEncoder().encode(stringifyJson(body)) };
+  // Bytes are copied, because the caller may reuse its buffer while the call is queued.
+  const bytes = body instanceof Uint8Array ? new Uint8Array(body) : new TextEncoder().encode(stringifyJson(body));
+  return { method, url, route, headers, body: bytes };
 }
 
 /** A retry must have the same body as the first attempt, because the idempotency key is bound to it. A header shortens the wait. */
@@ -402,6 +456,10 @@ function withShorterWait(request: Encoded, waitMs: number): Encoded {
 }
 
 function unreachable(baseUrl: string, attempt: Attempt, error: unknown): Schemas["Problem"] {
+  if (isOutOfFiles(error)) {
+    return clientProblem("unreachable", "This process has too many open files, so nothing was sent. Raise its limit (ulimit -n).");
+  }
+
   const { message, code } = Object(Object(error).cause ?? error) as { message?: string; code?: string };
   return clientProblem("unreachable", `Cannot reach ${baseUrl}: ${attempt.timedOut ? "timed out" : message || code}.`);
 }

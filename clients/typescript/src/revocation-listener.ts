@@ -23,14 +23,15 @@ export class RevocationListener {
     this.#renewer = renewer;
   }
 
-  /** Listens only while a lease is held, because an open stream would keep the process from exiting. */
+  /** Listens only while a lease is held and the client is open, because an open stream would keep the process from exiting. */
   update(): void {
-    if (this.#renewer.leases.length === 0) {
+    if (this.#renewer.size === 0) {
       this.#stop?.abort();
       this.#stop = undefined;
     } else if (!this.#stop) {
       this.#stop = new AbortController();
-      void this.#listen(this.#stop.signal);
+      const { signal, dispose } = this.#requester.cancellation(this.#stop.signal);
+      void this.#listen(signal).finally(dispose);
     }
   }
 

@@ -17,7 +17,7 @@ export async function transact(requester: Requester, leases: LeaseManager, trans
   }
 
   const releasedBy = (operations: Transaction["else"]) =>
-    (operations ?? []).flatMap(({ release }) => (release && leases.find(release.leaseId)) ?? []);
+    (operations ?? []).flatMap(({ release, ack }) => release?.leaseId ?? ack?.leaseIds ?? []).flatMap((id) => leases.find(id) ?? []);
   const releasedByThen = releasedBy(transaction.then);
   const releasedByElse = releasedBy(transaction.else);
   return leases.withPendingRelease([...releasedByThen, ...releasedByElse], async () => {

@@ -1,5 +1,6 @@
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { isNode } from "./environment.js";
+import { isOutOfFiles } from "./problems.js";
 
 /** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and takes no client certificate. */
 export async function loadTransport(customFetch: typeof fetch | undefined): Promise<Transport> {
@@ -21,7 +22,7 @@ async function sendWithFetch(send: typeof fetch, { url, method, headers, body }:
     return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: readStream(response.body) };
   } catch (error) {
     const { code, cause } = Object(error) as { code?: string; cause?: { code?: string } };
-    attempt.mayHaveBeenSent = !CONNECT_ERRORS.has(cause?.code ?? code ?? "");
+    attempt.mayHaveBeenSent = !CONNECT_ERRORS.has(cause?.code ?? code ?? "") && !isOutOfFiles(error);
     throw error;
   }
 }

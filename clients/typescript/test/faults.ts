@@ -134,6 +134,20 @@ export function testGlobalFaults(service: Service): void {
     },
   );
 
+  test(
+    "a preemption while the client reads its clocks does not count as a suspend",
+    { skip: os.platform() !== "linux" },
+    async (context) => {
+      await using client = new Client({ url });
+      const lease = await client.lock("preempted", { ttlMs: 3_600_000 });
+      const [awake, uptime] = [performance.now(), os.uptime()];
+      let elapsedMs = 0;
+      context.mock.method(performance, "now", () => awake + elapsedMs);
+      context.mock.method(os, "uptime", () => uptime + (elapsedMs = 2_000_000) / 1000);
+      assert.equal(lease.isHeld, true);
+    },
+  );
+
   test("a long wait is resent after nine minutes, to the same instance and with the same key", async (context) => {
     const schedule = setTimeout;
     context.mock.method(globalThis, "setTimeout", (action: () => void, ms: number) => schedule(action, ms === 540_000 ? 10 : ms));

@@ -1,6 +1,7 @@
 // All tests run in one process, so that they can share one service.
 import { after, describe } from "node:test";
 import { testArguments } from "./arguments.js";
+import { testBursts } from "./bursts.js";
 import { testCalls } from "./calls.js";
 import { testCleanup } from "./cleanup.js";
 import { testCredentials } from "./credentials.js";
@@ -35,5 +36,6 @@ describe("the service", { concurrency: 16 }, () => {
   testPrimitives(service);
   testQueues(service);
 });
+describe("bursts and processes", () => testBursts(service));
 describe("with exclusive use of the service and the clock", () => testGlobalFaults(service));
 describe("in fake time", testRetryLimit);

@@ -37,8 +37,8 @@ export function testPackage({ url }: Service): void {
     await Promise.all([run(client, () => runs++), run(client, () => runs++)]);
     // There are two periods if midnight has passed.
     let periods = 0;
-    for await (const _ of client.counters.list("nightly:")) {
-      periods++;
+    for await (const { value } of client.counters.list("nightly:")) {
+      periods += value > 0 ? 1 : 0;
     }
 
     assert(runs > 0 && runs === periods, `The job succeeded ${runs} times in ${periods} periods.`);

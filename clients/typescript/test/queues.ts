@@ -106,22 +106,46 @@ export function testQueues({ url }: Service): void {
   });
 
   for (const isCooperative of [true, false]) {
-    test(`a handler that outlasts shutdownTimeoutMs ${isCooperative ? "and then returns" : "forever"} loses its message`, async () => {
+    test(`a handler that outlasts shutdownTimeoutMs ${isCooperative ? "and then returns" : "by far"} keeps its message until it ends`, async () => {
       await using client = new Client({ url });
       const name = `overdue-${isCooperative}`;
       await client.queues.enqueue(name, 1);
       const stop = new AbortController();
       const errors: unknown[] = [];
+      let finish!: () => void;
       await client.queues.consume(
         name,
         (_, { signal }) => {
           stop.abort();
-          return new Promise((resolve) => isCooperative && signal.addEventListener("abort", resolve));
+          signal.addEventListener("abort", () => isCooperative && finish());
+          return new Promise<void>((resolve) => (finish = resolve));
         },
         { leaseMs: 600_000, shutdownTimeoutMs: 100, signal: stop.signal, onError: (error) => void errors.push(error) },
       );
       assert.match(errors.join(), /^AbortError: The consumer was stopped before its handler finished.$/);
+      assert.equal((await client.queues.get(name)).ready, isCooperative ? 1 : 0);
+      finish();
+      await client.close();
       assert.equal((await client.queues.get(name)).ready, 1);
+    });
+  }
+
+  const acknowledgements: Record<string, (queue: string, leaseIds: string[]) => Promise<unknown>> = {
+    transaction: (queue, leaseIds) => client.transaction({ then: [{ ack: { queue, leaseIds } }] }),
+    ack: (queue, leaseIds) => client.queues.ack(queue, leaseIds),
+    "untaken-branch": (queue, leaseIds) =>
+      client.transaction({ then: [{ increment: { counter: queue } }], else: [{ ack: { queue, leaseIds } }] }),
+  };
+  for (const [how, acknowledge] of Object.entries(acknowledgements)) {
+    test(`a message that its handler acknowledges is not acknowledged again: ${how}`, async () => {
+      const name = `self-acked-${how}`;
+      const { messageId } = await client.queues.enqueue(name, 1);
+      const stop = new AbortController();
+      const errors: unknown[] = [];
+      const options = { signal: stop.signal, onError: (error: unknown) => errors.push(error) };
+      await client.queues.consume(name, ({ leaseId }) => acknowledge(name, [leaseId]).finally(() => stop.abort()), options);
+      assert.deepEqual(errors, []);
+      await assert.rejects(client.queues.message(name, messageId), NotFound);
     });
   }
 

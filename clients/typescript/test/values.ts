@@ -32,6 +32,54 @@ export function testValues({ url }: Service): void {
     assert.deepEqual((await client.config.get("large")).value, body);
   });
 
+  test("a value that JSON would change is rejected", async () => {
+    class Paid {
+      order = 7;
+      #cents = 4711;
+      get cents() {
+        return this.#cents;
+      }
+    }
+
+    const builtIn = [new Error("a"), /a/, new Date(NaN), new Map(), new URLSearchParams("a=1"), new Uint8Array(1), [1].values()];
+    for (const item of [...builtIn, new Paid(), undefined, NaN, "\ud800"]) {
+      const value = { items: [item] };
+      await assert.rejects(client.queues.enqueue("lossy", value), TypeError, inspect(item));
+      await assert.rejects(client.config.put("lossy", value), TypeError);
+      await assert.rejects(client.transaction({ then: [{ putConfig: { key: "lossy", value } }] }), TypeError);
+      await assert.rejects(
+        client.once.get("lossy", () => value),
+        TypeError,
+      );
+    }
+  });
+
+  test("public fields and toJSON are sent, and bytes as they were at the call", async () => {
+    class Paid {
+      cents = 4711;
+      at = new Date(0);
+      note = "😀";
+      get euros() {
+        return this.cents / 100;
+      }
+    }
+
+    await client.config.put("whole", new Paid());
+    assert.deepEqual((await client.config.get("whole")).value, { cents: 4711, at: "1970-01-01T00:00:00.000Z", note: "😀" });
+    const bytes = Uint8Array.of(1);
+    await Promise.all([client.config.put("whole", bytes), bytes.fill(2)]);
+    assert.deepEqual((await client.config.get("whole")).value, Uint8Array.of(1));
+  });
+
+  test("text that is not UTF-8 is read as bytes", async () => {
+    const fetch = async () => new Response(Uint8Array.of(0xe9), { headers: { "Content-Type": "text/plain; charset=latin1" } });
+    assert.deepEqual((await new Client({ fetch }).config.get("a")).value, Uint8Array.of(0xe9));
+  });
+
+  test("a URL string is a list", async () => {
+    assert.equal((await new Client(`http://127.0.0.1:1, ${url},`).counters.increment("listed-urls")).value, 1n);
+  });
+
   test("lease ids, delivery ids and API keys do not appear when objects are logged", async () => {
     const lease = await client.lock("secret");
     await client.queues.enqueue("secret", 1);

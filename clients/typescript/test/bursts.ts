@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { Client, Unavailable } from "lockservice";
+import { counted, granted, problem, script } from "./fakes.js";
+import { eventually, type Service } from "./service.js";
+
+export function testBursts({ url }: Service): void {
+  /** Runs a program that may open 1,024 files, and returns its output and its warnings. */
+  async function run(source: string): Promise<string> {
+    const program = `import fs from "node:fs"; import { Client } from "lockservice"; const url = "${url}"; ${source}`;
+    const command = ["-c", 'ulimit -n 1024 && exec "$0" --input-type=module --eval "$1" 2>&1', process.execPath, program];
+    return (await promisify(execFile)("sh", command, { cwd: new URL(".", import.meta.url), timeout: 180_000 })).stdout;
+  }
+
+  test("bursts of each kind of call leave files for the application, and cause no warning", async () => {
+    const output = await run(`
+      const client = new Client(url);
+      const burst = (call) => Promise.all(Array.from({ length: 1100 }, (_, n) => call(n)));
+      setInterval(() => fs.readFileSync("/dev/null"), 10).unref();
+      await client.withLock("burst", async ({ signal }) => {
+        await burst((n) => client.queues.enqueue("burst", n));
+        const leases = await burst((n) => client.lock("burst/" + n, { ttlMs: 600_000, waitMs: 60_000, signal }));
+        await burst((n) => leases[n].release());
+      });
+      console.log((await client.queues.get("burst")).ready);`);
+    assert.equal(output, "1100\n");
+  });
+
+  test("the error says that the process has no file left", async () => {
+    const output = await run(`
+      await new Client(url).locks.get("a");
+      try { for (;;) fs.openSync("/dev/null"); } catch {}
+      for (const host of ["127.0.0.1", "localhost"]) {
+        await new Client({ url: "http://" + host + ":1", retryTimeoutMs: 0 }).counters.increment("a").catch((error) => console.log(String(error)));
+      }`);
+    assert.match(output, /^(Unavailable: This process has too many open files, so nothing was sent.*\n){2}$/);
+  });
+
+  test("queued calls can be cancelled, fail on close, and do not delay a release", async () => {
+    let increments = 0;
+    let isClosed = false;
+    const fetch = async (target: unknown) => {
+      if (!String(target).endsWith("/increment")) {
+        return String(target).endsWith("/acquire") ? granted() : Response.json({ lost: [] });
+      }
+
+      increments++;
+      await eventually("the client is closed", () => isClosed);
+      return counted();
+    };
+    const client = new Client({ fetch });
+    const lease = await client.lock("n");
+    const calls = Promise.allSettled(Array.from({ length: 70 }, () => client.counters.increment("n")));
+    const cancellation = new AbortController();
+    const cancelled = assert.rejects(client.lock("m", { signal: cancellation.signal }), { name: "AbortError" });
+    await lease.release();
+    cancellation.abort();
+    await cancelled;
+    await client.close();
+    isClosed = true;
+    assert.equal((await calls).filter(({ status }) => status === "rejected").length, 6);
+    assert.equal(increments, 64);
+  });
+
+  test("time in the queue counts against the retry timeout only in an outage", async () => {
+    const healthy = new Client({ fetch: script(counted).fetch, retryTimeoutMs: 0 });
+    await Promise.all(Array.from({ length: 200 }, () => healthy.counters.increment("n")));
+
+    const { fetch, requests } = script(problem(503, "store-unavailable"));
+    const failing = new Client({ fetch, retryTimeoutMs: 0 });
+    await Promise.all(Array.from({ length: 200 }, () => assert.rejects(failing.counters.increment("n"), Unavailable)));
+    assert.equal(requests.length, 64);
+  });
+
+  test("waits that get heartbeats do not block later waits", async () => {
+    const bodies: ReadableStreamDefaultController[] = [];
+    const init = { status: 202, headers: { "Preference-Applied": "heartbeat" } };
+    const { fetch } = script(() => new Response(new ReadableStream({ start: (body) => void bodies.push(body) }), init));
+    const client = new Client({ fetch });
+    const waits = Promise.allSettled(Array.from({ length: 260 }, () => client.counters.get("n", { waitMs: Infinity })));
+    await eventually("all waits are sent", () => bodies.length === 260);
+    await client.close();
+    bodies.forEach((body) => body.close());
+    await waits;
+  });
+
+  test("work that never ends does not keep the process of a closed client alive", async () => {
+    const output = await run(`
+      const client = new Client(url);
+      void client.withLock("never-ending", async () => {
+        await client.close();
+        console.log((await client.locks.get("never-ending")).held);
+        await new Promise(() => {});
+      });`);
+    assert.equal(output, "true\n");
+  });
+}
