@@ -144,6 +144,7 @@ export function testGlobalFaults(service: Service): void {
       let elapsedMs = 0;
       context.mock.method(performance, "now", () => awake + elapsedMs);
       context.mock.method(os, "uptime", () => uptime + (elapsedMs = 2_000_000) / 1000);
+      lease.check(); // The preemption happens here. Counted twice, it would exceed the TTL.
       assert.equal(lease.isHeld, true);
     },
   );
