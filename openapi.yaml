@@ -8722,7 +8722,7 @@ components:
         type: /problems/wrong-kind
         title: The stored data has an unknown format
         status: 409
-        detail: The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it.
+        detail: 'This version cannot read the stored data in ''counters''. If a newer version wrote it, run that version. Otherwise DELETE the resource to discard it.'
         code: wrong-kind
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     forbidden:

@@ -32,8 +32,8 @@ public sealed class StoreUnavailableException(string message, Exception? inner =
 /// <summary>
 /// The root znode was written by an incompatible version or by another application. This instance cannot serve any request.
 /// </summary>
-public sealed class StoreLayoutException(string root, string found, string needed)
-    : CoordinationException($"The store has {found} under {root}, and this version needs {needed}: use another root, or an empty store.");
+public sealed class StoreLayoutException(string root, string found, string needed, string remedy)
+    : CoordinationException($"The store has {found} under {root}, and this version needs {needed}: {remedy}.");
 
 /// <summary>
 /// ZooKeeper's reply was lost and could not be recovered before the deadline. The request may or may not have been applied.
@@ -100,11 +100,17 @@ public sealed class NameTakenException(string name, string resource)
 /// <summary>The resource's znode does not contain data that this version can read. Nothing was changed.</summary>
 public sealed class WrongKindException(string message) : CoordinationException(message)
 {
+    private const string Remedy = "If a newer version wrote it, run that version.";
+
     /// <summary>For a resource that is stored in several znodes, the znode that is unreadable; null if it is not known.</summary>
     internal string? Znode { get; init; }
 
     internal static string UnreadableData(string directory) =>
-        $"The stored data is not valid for '{directory}'. Another program or a newer version wrote it. DELETE the resource to discard it.";
+        $"This version cannot read the stored data in '{directory}'. {Remedy} Otherwise DELETE the resource to discard it.";
+
+    /// <summary>The error for one of a resource's records, such as "a lease".</summary>
+    internal static WrongKindException UnreadableRecord(string of, string? znode = null) =>
+        new($"This version cannot read the stored record of {of}. {Remedy}") { Znode = znode };
 }
 
 /// <summary>The idempotency key was already used for a different request. This request was not applied.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -43,17 +44,55 @@ internal static class StoredJson
             ? JsonEncodedText.Encode(Encoding.UTF8.GetBytes(text!), s_relaxed.Encoder).EncodedUtf8Bytes.Length
             : text?.Length ?? 0;
 
-    /// <summary>Parses a znode's data; null if it is empty or invalid, for example because another ZooKeeper client wrote it.</summary>
+    /// <summary>Parses a znode's data; null if it is empty, or if this version does not understand it.</summary>
+    /// <remarks>
+    /// Unknown fields are accepted (<see cref="StoredRecord"/>), but an unknown enum value is not: the code would treat it as one of the
+    /// values that it knows, such as an unknown lock mode as shared. The serializer accepts any number for an enum, and leaves a missing
+    /// field null even if its type is not nullable, so both are checked here.
+    /// </remarks>
     internal static T? Parse<T>(ReadOnlyMemory<byte> data, JsonTypeInfo<T> type)
         where T : class
     {
         try
         {
-            return data.IsEmpty ? null : JsonSerializer.Deserialize(data.Span, type);
+            T? value = data.IsEmpty ? null : JsonSerializer.Deserialize(data.Span, type);
+            return IsUnderstood(value, type.Type, type.Options) ? value : null;
         }
         catch (JsonException)
         {
             return null;
         }
+    }
+
+    private static bool IsUnderstood(object? value, Type type, JsonSerializerOptions options)
+    {
+        switch (value)
+        {
+            case null:
+                return false;
+            case Enum:
+                return Enum.IsDefined(value.GetType(), value);
+            case string or IDictionary or IEnumerable<long>:
+                return true;
+        }
+
+        JsonTypeInfo info = options.GetTypeInfo(type);
+        if (info.ElementType is { } elementType && value is IEnumerable elements)
+        {
+            return elements.Cast<object?>().All(element => IsUnderstood(element, elementType, options));
+        }
+
+        foreach (JsonPropertyInfo field in info.Properties)
+        {
+            if (
+                field is { Get: { } get, PropertyType.IsPrimitive: false }
+                && !(get(value) is { } content ? IsUnderstood(content, field.PropertyType, options) : field.IsGetNullable)
+            )
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 }

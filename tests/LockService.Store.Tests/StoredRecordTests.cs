@@ -42,7 +42,7 @@ public sealed class StoredRecordTests
     [Fact]
     public void Every_stored_type_writes_back_unknown_fields_at_every_depth()
     {
-        JsonTypeInfo[] types = [.. StoredTypes()];
+        JsonTypeInfo[] types = [.. DeclaredTypes().Where(info => !s_exempt.Contains((info.Type.GetElementType() ?? info.Type).Name))];
         Assert.Contains(types, type => type.Type == typeof(TailRecord));
 
         Assert.All(types, type =>
@@ -147,7 +147,7 @@ public sealed class StoredRecordTests
     }
 
     /// <summary>The types that the serializer contexts of the recipes declare, so that a new stored type is covered too.</summary>
-    private static IEnumerable<JsonTypeInfo> StoredTypes() =>
+    internal static IEnumerable<JsonTypeInfo> DeclaredTypes() =>
         from layer in (Type[])[typeof(StoredRecord), typeof(Coordination), typeof(PreviewRegistration)]
         from context in layer.Assembly.GetTypes()
         where context.IsSubclassOf(typeof(JsonSerializerContext))
@@ -155,7 +155,6 @@ public sealed class StoredRecordTests
         from attribute in context.CustomAttributes
         where attribute.AttributeType == typeof(JsonSerializableAttribute)
         let type = (Type)attribute.ConstructorArguments[0].Value!
-        where !s_exempt.Contains((type.GetElementType() ?? type).Name)
         select instance.GetTypeInfo(type)!;
 
     private static T Read<T>(JsonTypeInfo<T> type) => Sample(type).Deserialize(type)!;

@@ -84,7 +84,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.WrongKind,
         409,
         "The stored data has an unknown format",
-        "The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it."
+        "This version cannot read the stored data in 'counters'. If a newer version wrote it, run that version. Otherwise DELETE the resource to discard it."
     );
 
     internal static readonly ProblemKind NameTaken = new(

@@ -317,6 +317,7 @@ internal sealed class MapDatabase : IDisposable
         {
             throw new InvalidDataException(
                 $"{_directory.Database} has format version {version}, but this program supports only version {FormatVersion}."
+                    + (version > FormatVersion ? " Run the newer version that wrote it." : "")
             );
         }
 

@@ -1,6 +1,5 @@
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store;
-using LockService.Store.Documents;
 using LockService.Store.Feeds;
 using LockService.ZooKeeper;
 
@@ -34,7 +33,12 @@ internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory
             return;
         }
 
-        DocumentNode<ConfigKey?> document = ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) ?? default;
+        if (ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) is not { } document)
+        {
+            // An unreadable key has not been removed, so subscribers keep its last value.
+            return;
+        }
+
         string key = ResourceName.OfNode(name);
         if (document.Zxid is not { } zxid)
         {

@@ -62,24 +62,19 @@ internal sealed class ConfigurationRecipe(
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Body.Length, MaxBodyBytes, nameof(value));
-        return condition.IsNone ? keys.Documents.ReplacingUnreadableAsync(key, Put) : Put();
+        LeaseParticipant? holder = value.LeaseId is null ? null : EnlistLease(value.LeaseId);
+        ConfigParticipant part = keys.Enlist(key);
+        return idempotency.RunAsync(request, CommitAsync, outcome => Replay(key, outcome));
 
-        Task<ConfigState?> Put()
+        async Task<ConfigState?> CommitAsync(IdempotencyRecord? record, Deadline deadline)
         {
-            LeaseParticipant? holder = value.LeaseId is null ? null : EnlistLease(value.LeaseId);
-            ConfigParticipant part = keys.Enlist(key);
-            return idempotency.RunAsync(request, CommitAsync, outcome => Replay(key, outcome));
-
-            async Task<ConfigState?> CommitAsync(IdempotencyRecord? record, Deadline deadline)
-            {
-                (StoredVersion? newest, CommitResult? written) = await transactions.RunAsync(
-                    holder is null ? [part] : [part, holder],
-                    () => DecidePut(part, holder, value, condition),
-                    (write, version) => record?.AddTo(write, Serialize(version!)),
-                    deadline
-                );
-                return written is null ? null : ConfigStore.StateOf(key, newest!, written.Zxid);
-            }
+            (StoredVersion? newest, CommitResult? written) = await transactions.RunAsync(
+                holder is null ? [part] : [part, holder],
+                () => DecidePut(part, holder, value, condition),
+                (write, version) => record?.AddTo(write, Serialize(version!)),
+                deadline
+            );
+            return written is null ? null : ConfigStore.StateOf(key, newest!, written.Zxid);
         }
     }
 

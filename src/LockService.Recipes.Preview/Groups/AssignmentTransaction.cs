@@ -140,7 +140,9 @@ internal sealed class AssignmentTransaction(
             return AssignmentSnapshot.Missing;
         }
 
-        ReadOnlyMemory<byte> json = directory.Data[Math.Min(GroupListing.Mark.Length, directory.Data.Length)..];
+        ReadOnlyMemory<byte> json = directory.Data.Span.StartsWith(GroupListing.Mark)
+            ? directory.Data[GroupListing.Mark.Length..]
+            : throw WrongKindException.UnreadableRecord("a group");
         return new AssignmentSnapshot(directory.Stat, listing.Children, PartitionAssignment.Parse(json.Span));
     }
 }

@@ -140,14 +140,14 @@ internal sealed class GroupJoin(
             return new JoinSnapshot(directory);
         }
 
-        string? oldLease = MemberRecord.Parse(member.Data) is { } stored ? group.Child(stored.Lease) : null;
-        if (oldLease is not null && await client.GetDataAsync(oldLease, cancellationToken) is { } lease)
+        string oldLease = group.Child(MemberRecord.ParseOrThrow(member.Data).Lease);
+        if (await client.GetDataAsync(oldLease, cancellationToken) is { } lease)
         {
             return new JoinSnapshot(
                 directory,
                 member.Stat.Version,
                 oldLease,
-                LeaseRecord.Parse(lease.Data)?.Principal,
+                LeaseRecord.ParseOrThrow(lease.Data).Principal,
                 lease.Stat.CreatedZxid
             );
         }

@@ -19,6 +19,7 @@ internal sealed class GroupReader(
     StoreReader store,
     BatchedReads reads,
     DirectoryIndexes indexes,
+    UnreadableLog unreadable,
     CoordinationOptions options
 )
 {
@@ -78,7 +79,7 @@ internal sealed class GroupReader(
             (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
             cancellationToken
         );
-        return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease == lease.Node
+        return nodes[0] is { } node && MemberRecord.ParseOrThrow(node.Data) is { } record && record.Lease == lease.Node
             ? (holder.Owner, record)
             : null;
     }
@@ -88,7 +89,7 @@ internal sealed class GroupReader(
     {
         string path = group.Child(MemberRecord.NodeOf(member));
         NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, [path], latest: true, token), deadline);
-        return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record ? new Lease(group, record.Lease) : null;
+        return nodes[0] is { } node ? new Lease(group, MemberRecord.ParseOrThrow(node.Data).Lease) : null;
     }
 
     /// <summary>Lists the groups that have members, sorted by name, each with its first 100 members.</summary>
@@ -106,7 +107,7 @@ internal sealed class GroupReader(
                     indexes,
                     client,
                     LeaseResource.Parent(options.Root, LeaseKind.Group),
-                    names => ReadNonEmptyAsync(client, names, token),
+                    names => ReadNonEmptyAsync(client, names, page, token),
                     group => group.Name,
                     token
                 ),
@@ -138,19 +139,31 @@ internal sealed class GroupReader(
     private async IAsyncEnumerable<GroupState> ReadNonEmptyAsync(
         ZooKeeperClient client,
         IEnumerable<string> names,
+        ListPage page,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         foreach (string[] batch in names.Chunk(GroupsPerBatch))
         {
-            GroupState[] groups = await Task.WhenAll(
-                batch.Select(name =>
-                    ReadAsync(client, new LeaseResource(options.Root, LeaseKind.Group, name), MaxListedMembers, cancellationToken)
-                )
-            );
-            foreach (GroupState group in groups.Where(group => group.Members.Count > 0))
+            GroupState?[] groups = await Task.WhenAll(batch.Select(ReadOrReportAsync));
+            foreach (GroupState group in groups.OfType<GroupState>().Where(group => group.Members.Count > 0))
             {
                 yield return group;
+            }
+        }
+
+        async Task<GroupState?> ReadOrReportAsync(string name)
+        {
+            var group = new LeaseResource(options.Root, LeaseKind.Group, name);
+            try
+            {
+                return await ReadAsync(client, group, MaxListedMembers, cancellationToken);
+            }
+            catch (WrongKindException e)
+            {
+                unreadable.Report(group.Path, e.Message);
+                page.AddUnreadable(name, e.Message);
+                return null;
             }
         }
     }
@@ -172,7 +185,7 @@ internal sealed class GroupReader(
         (string Name, MemberRecord Record)[] members =
         [
             .. from pair in names.Zip(nodes)
-            let record = pair.Second is { } node ? MemberRecord.Parse(node.Data) : null
+            let record = pair.Second is { } node ? MemberRecord.ParseOrThrow(node.Data) : null
             where record is not null
             select (pair.First, record),
         ];
@@ -184,8 +197,9 @@ internal sealed class GroupReader(
         );
         for (int i = 0; i < members.Length; i++)
         {
-            if (leases[i] is { } node && LeaseRecord.Parse(node.Data) is { } lease)
+            if (leases[i] is { } node)
             {
+                LeaseRecord lease = LeaseRecord.ParseOrThrow(node.Data);
                 (string name, MemberRecord record) = members[i];
                 string path = group.Child(record.Lease);
                 leaseTable.Track(path, node, lease);

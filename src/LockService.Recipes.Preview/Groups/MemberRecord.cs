@@ -50,6 +50,10 @@ internal sealed record MemberRecord : StoredRecord
 
     /// <returns>Null if the data is not a member record, for example because it was written directly in ZooKeeper.</returns>
     internal static MemberRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, MemberRecordJson.Default.MemberRecord);
+
+    /// <exception cref="WrongKindException">The data is not a member record.</exception>
+    internal static MemberRecord ParseOrThrow(ReadOnlyMemory<byte> data) =>
+        Parse(data) ?? throw WrongKindException.UnreadableRecord("a group member");
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

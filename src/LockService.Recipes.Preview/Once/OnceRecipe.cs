@@ -129,7 +129,7 @@ internal sealed class OnceRecipe(
             async (record, deadline) =>
             {
                 ForceRelease.Targets loaders = await forceRelease.ReadHoldersAsync(resource, deadline);
-                LeaseDocument before = await values.Documents.ReplacingUnreadableAsync(key, () =>
+                LeaseDocument before = await values.Documents.DiscardingUnreadableAsync(key, () =>
                     values.RemoveValueAndLoaderAsync(key, record, deadline)
                 );
                 forceRelease.LogEndedHolders(loaders, options, before);

@@ -93,22 +93,15 @@ internal sealed class CounterRecipe
     {
         ArgumentNullException.ThrowIfNull(condition);
         await PrepareTtlAsync(ttl, cancellationToken);
-        return await (condition.IsNone ? _documents.ReplacingUnreadableAsync(name, Set) : Set());
-
-        Task<CounterState?> Set() =>
-            _documents.ChangeAsync(
-                name,
-                counter =>
-                    new(
-                        condition.HoldsFor(counter),
-                        StoredCounter.New(value, ttl, _sharedClock.Latest),
-                        new CounterOutcome(value, null, ttl)
-                    ),
-                endsWrite: true,
-                result => result.IsEffective ? StateOf(name, result) : null,
-                key,
-                cancellationToken
-            );
+        return await _documents.ChangeAsync(
+            name,
+            counter =>
+                new(condition.HoldsFor(counter), StoredCounter.New(value, ttl, _sharedClock.Latest), new CounterOutcome(value, null, ttl)),
+            endsWrite: true,
+            result => result.IsEffective ? StateOf(name, result) : null,
+            key,
+            cancellationToken
+        );
     }
 
     /// <summary>Removes a counter if a condition holds.</summary>

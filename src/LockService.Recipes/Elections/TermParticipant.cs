@@ -36,9 +36,13 @@ internal sealed class TermParticipant(LeaseResource election) : TransactionParti
         _isAsked = false;
 
         // An election has at most one holder, which is therefore never in a page.
-        _leader = nodes[0] is { } node
-            ? LeaseDocument.Parse(node.Data)?.AsCommitted(node.Stat.ModifiedZxid).Holders.FirstOrDefault(holder => !holder.IsDelay)
-            : null;
+        _leader = null;
+        if (nodes[0] is { Data.IsEmpty: false } node)
+        {
+            LeaseDocument document = LeaseDocument.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("an election");
+            _leader = document.AsCommitted(node.Stat.ModifiedZxid).Holders.FirstOrDefault(holder => !holder.IsDelay);
+        }
+
         return Task.CompletedTask;
     }
 

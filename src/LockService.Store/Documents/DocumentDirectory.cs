@@ -125,17 +125,17 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         }
     }
 
-    /// <summary>Runs an unconditional overwrite. If the stored data is unreadable, discards it and runs the overwrite again.</summary>
-    internal async Task<TResult> ReplacingUnreadableAsync<TResult>(string name, Func<Task<TResult>> replace)
+    /// <summary>Runs a step of a forced removal. If the stored data is unreadable, discards it and runs the step again.</summary>
+    internal async Task<TResult> DiscardingUnreadableAsync<TResult>(string name, Func<Task<TResult>> step)
     {
         try
         {
-            return await replace();
+            return await step();
         }
         catch (WrongKindException)
         {
             await cleanup.DiscardUnreadableAsync(kind, name);
-            return await replace();
+            return await step();
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using LockService.Store.Background;
 using LockService.Store.Quotas;
 using LockService.Store.Reads;
@@ -188,8 +189,15 @@ internal sealed class IdempotentRequests(
                 _retries.OnMissed();
             }
 
-            (T replayed, key.Replayed) = await replay(outcome, NewDeadline());
-            return replayed;
+            try
+            {
+                (T replayed, key.Replayed) = await replay(outcome, NewDeadline());
+                return replayed;
+            }
+            catch (JsonException)
+            {
+                throw WrongKindException.UnreadableRecord("the earlier request with this idempotency key, which was applied");
+            }
         }
         catch (IdempotencyMismatchException)
         {

@@ -17,7 +17,7 @@ internal delegate Task EndRestoredLeases(long restoredAtZxid, CancellationToken 
 /// </remarks>
 public static class StoreLayout
 {
-    /// <summary>Increment this with every change after which the previous version cannot safely work on the same znodes.</summary>
+    /// <summary>A release that increments this must also convert the data of the previous layout.</summary>
     internal const int Number = 5;
 
     private const string Prefix = "layout ";
@@ -34,7 +34,7 @@ public static class StoreLayout
     public static byte[]? AfterRestore(byte[] data, bool keepsLeases)
     {
         string layout = Encoding.UTF8.GetString(data).Replace(Restored, "", StringComparison.Ordinal);
-        if (!IsLayout(layout))
+        if (NumberOf(layout) is null)
         {
             return null;
         }
@@ -75,9 +75,7 @@ public static class StoreLayout
                     await MarkAsync(client, root, node.Stat.Version, cancellationToken);
                     break;
                 default:
-                    return node.Data.Span.SequenceEqual(Mark.Span)
-                        ? null
-                        : new StoreLayoutException(root, Describe(node.Data.Span), $"{Prefix}{Number}");
+                    return node.Data.Span.SequenceEqual(Mark.Span) ? null : Mismatch(root, node.Data.Span);
             }
         }
     }
@@ -95,15 +93,21 @@ public static class StoreLayout
         }
     }
 
-    private static string Describe(ReadOnlySpan<byte> data)
+    private static StoreLayoutException Mismatch(string root, ReadOnlySpan<byte> data)
     {
-        string text = Encoding.UTF8.GetString(data);
-        return text.Length == 0 ? $"{Prefix}1"
-            : IsLayout(text) ? text
-            : "data of another program";
+        // Ignore what follows the number, such as the mark of a restore.
+        string layout = data.IsEmpty ? $"{Prefix}1" : Encoding.UTF8.GetString(data).Split(',')[0];
+        int? number = NumberOf(layout);
+        string remedy =
+            number >= Number
+                ? "run the newer version that wrote the data, which has not been changed"
+                : "use another root, or an empty store";
+        return new StoreLayoutException(root, number is null ? "data of another program" : layout, $"{Prefix}{Number}", remedy);
     }
 
-    private static bool IsLayout(string text) =>
+    private static int? NumberOf(string text) =>
         text.StartsWith(Prefix, StringComparison.Ordinal)
-        && int.TryParse(text.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out _);
+        && int.TryParse(text.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            ? number
+            : null;
 }

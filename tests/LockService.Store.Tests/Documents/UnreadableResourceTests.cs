@@ -1,7 +1,6 @@
 using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -49,30 +48,6 @@ public sealed class UnreadableResourceTests
             );
             await RemoveAsync(instance, kind);
             Assert.Empty(await ListUnreadableAsync(instance, kind));
-        });
-
-    [Fact]
-    public Task Unconditional_set_replaces_unreadable_data_and_a_conditional_one_does_not() =>
-        Scenario.RunAsync(async cluster =>
-        {
-            Coordination instance = cluster.Start();
-            foreach (string kind in (string[])["counters", "config"])
-            {
-                await StoreAsync(cluster, instance, kind, "garbage");
-            }
-
-            await Assert.ThrowsAsync<WrongKindException>(() =>
-                instance.Counters.SetAsync("bad", 1, new StateCondition(Exists: false), null, default)
-            );
-            Assert.NotNull(await instance.Counters.SetAsync("bad", 1, StateCondition.None, null, default));
-            Assert.NotNull(
-                await instance.Configuration.PutAsync(
-                    "bad",
-                    new NewConfig("1"u8.ToArray(), "application/json", "operator", null),
-                    StateCondition.None,
-                    null
-                )
-            );
         });
 
     [Fact]

@@ -33,10 +33,11 @@ public sealed class StoreLayoutTests
         });
 
     [Theory]
-    [InlineData("", "layout 1")]
-    [InlineData("layout 6", "layout 6")]
-    [InlineData("{}", "data of another program")]
-    public Task Instance_rejects_a_store_with_another_layout_and_changes_nothing(string data, string found) =>
+    [InlineData("", "layout 1", "use another root")]
+    [InlineData("layout 6", "layout 6", "run the newer version")]
+    [InlineData("layout 10, restored", "layout 10", "run the newer version")]
+    [InlineData("{}", "data of another program", "use another root")]
+    public Task Instance_rejects_a_store_with_another_layout_and_changes_nothing(string data, string found, string remedy) =>
         Scenario.RunAsync(async cluster =>
         {
             await cluster.Observer.CreateAsync(Root, Encoding.ASCII.GetBytes(data));
@@ -46,9 +47,10 @@ public sealed class StoreLayoutTests
             StoreLayoutException?[] refusals = await Task.WhenAll(instances.Select(instance => instance.Layout));
 
             Assert.All(refusals, refusal =>
-                Assert.Equal(
-                    $"The store has {found} under {Root}, and this version needs layout 5: use another root, or an empty store.",
-                    refusal!.Message
+                Assert.StartsWith(
+                    $"The store has {found} under {Root}, and this version needs layout 5: {remedy}",
+                    refusal!.Message,
+                    StringComparison.Ordinal
                 )
             );
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>

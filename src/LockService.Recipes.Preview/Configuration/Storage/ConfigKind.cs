@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using LockService.Store;
 using LockService.Store.Commit;
@@ -26,9 +25,10 @@ internal sealed class ConfigKey
     /// <summary>The number of versions that are retained.</summary>
     internal const int MaxVersions = 20;
 
-    private readonly Lazy<IReadOnlyList<StoredVersion>> _versions;
+    /// <summary>The versions, with null for each that is unreadable.</summary>
+    private readonly Lazy<IReadOnlyList<StoredVersion?>> _versions;
 
-    private ConfigKey(ReadOnlyMemory<byte> lines, StoredVersion newest, Func<IReadOnlyList<StoredVersion>> versions)
+    private ConfigKey(ReadOnlyMemory<byte> lines, StoredVersion newest, Func<IReadOnlyList<StoredVersion?>> versions)
     {
         (Lines, Newest) = (lines, newest);
         _versions = new(versions, LazyThreadSafetyMode.PublicationOnly);
@@ -40,7 +40,9 @@ internal sealed class ConfigKey
     internal StoredVersion Newest { get; }
 
     /// <summary>The last versions, newest first.</summary>
-    internal IReadOnlyList<StoredVersion> Versions => _versions.Value;
+    /// <exception cref="WrongKindException">An older version is unreadable.</exception>
+    internal IReadOnlyList<StoredVersion> Versions =>
+        [.. _versions.Value.Select(version => version ?? throw new WrongKindException(WrongKindException.UnreadableData("config")))];
 
     /// <summary>Returns the history with a new version added.</summary>
     internal static ConfigKey With(ConfigKey? before, StoredVersion newest)
@@ -53,38 +55,27 @@ internal sealed class ConfigKey
     }
 
     /// <returns>Null if the data is not a version history.</returns>
-    internal static ConfigKey? TryParse(ReadOnlyMemory<byte> lines)
-    {
-        try
-        {
-            return EndOfLine(lines.Span, 1) is > 0 and var end && Parse(lines[..end]) is { Version: > 0 } newest
-                ? new(lines, newest, () => ParseAll(lines))
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static ConfigKey? TryParse(ReadOnlyMemory<byte> lines) =>
+        Parse(lines[..EndOfLine(lines.Span, 1)]) is { Version: > 0 } newest ? new(lines, newest, () => ParseAll(lines)) : null;
 
     /// <summary>The names of the bodies that this history refers to and the other does not.</summary>
     internal IEnumerable<string> BodiesMissingIn(ConfigKey? other)
     {
         // Most versions are the same objects in both histories. Filter by reference first, because comparing all body names is slow.
         IReadOnlyList<StoredVersion> kept = other?.Versions ?? [];
-        return Versions
+        return _versions
+            .Value.OfType<StoredVersion>()
             .Where(version => !kept.Any(same => ReferenceEquals(same, version)))
             .Select(version => version.Body)
             .Distinct()
             .Where(body => !kept.Any(same => same.Body == body));
     }
 
-    private static StoredVersion Parse(ReadOnlyMemory<byte> line) =>
-        JsonSerializer.Deserialize(line.Span, StoredVersionJson.Default.StoredVersion)!;
+    private static StoredVersion? Parse(ReadOnlyMemory<byte> line) => StoredJson.Parse(line, StoredVersionJson.Default.StoredVersion);
 
-    private static List<StoredVersion> ParseAll(ReadOnlyMemory<byte> lines)
+    private static List<StoredVersion?> ParseAll(ReadOnlyMemory<byte> lines)
     {
-        var versions = new List<StoredVersion>();
+        var versions = new List<StoredVersion?>();
         for (int end; !lines.IsEmpty; lines = lines[end..])
         {
             end = EndOfLine(lines.Span, 1);

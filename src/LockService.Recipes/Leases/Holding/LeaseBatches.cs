@@ -67,6 +67,11 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
                     _inFlight.Reader.TryRead(out _);
                 }
             }
+            catch (WrongKindException)
+            {
+                // No retry can succeed, so report the lease as lost instead of failing the whole batch.
+                return null;
+            }
             catch (CoordinationException e)
             {
                 failures.Enqueue(e);
@@ -90,7 +95,9 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
     private async Task<Dictionary<string, SeenLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
     {
         Lease[] known = [.. leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>()];
-        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(chunk => leaseReader.FindAsync(chunk, deadline)));
+        SeenLease?[][] seen = await Task.WhenAll(
+            known.Chunk(ReadAtOnce).Select(chunk => leaseReader.FindAsync(chunk, deadline, skipsUnreadable: true))
+        );
         return seen.SelectMany(chunk => chunk).OfType<SeenLease>().ToDictionary(found => found.Lease.Id);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using System.Text.Json;
 using LockService.Store;
 
 namespace LockService.Recipes.Leases.Model;
@@ -77,5 +78,6 @@ internal sealed record Lease(LeaseResource Resource, string Node)
     internal static byte[] ToOutcome(string id) => StoredJson.Serialize(id, LeaseRecordJson.Default.String);
 
     internal static Lease FromOutcome(string root, ReadOnlyMemory<byte> json) =>
-        Parse(root, StoredJson.Parse(json, LeaseRecordJson.Default.String)!)!;
+        Parse(root, StoredJson.Parse(json, LeaseRecordJson.Default.String) ?? "")
+        ?? throw new JsonException("The outcome is not a lease id.");
 }

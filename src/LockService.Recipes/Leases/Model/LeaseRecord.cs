@@ -84,6 +84,12 @@ internal sealed record LeaseRecord : StoredRecord
     /// <summary>Parses a znode's data. Returns null if it is not a lease record.</summary>
     internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
 
+    /// <summary>Parses a znode's data for a request that depends on the lease.</summary>
+    /// <exception cref="WrongKindException">The data is not a lease record.</exception>
+    internal static LeaseRecord ParseOrThrow(ReadOnlyMemory<byte> data) => Parse(data) ?? throw Unreadable();
+
+    internal static WrongKindException Unreadable() => WrongKindException.UnreadableRecord("a lease");
+
     /// <summary>The paths of all znodes of the lease, starting with its own. They are created and deleted atomically.</summary>
     internal IReadOnlyList<string> NodesOf(string path) =>
         MemberNode is null ? [path] : [path, $"{LeaseResource.PathOf(path)}/{MemberNode}"];

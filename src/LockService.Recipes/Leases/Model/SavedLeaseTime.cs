@@ -13,9 +13,5 @@ internal sealed record SavedLeaseTime(string Path, int Version, long LeftMs)
 {
     /// <summary>Parses the saved entries. A missing or unreadable znode yields none.</summary>
     internal static SavedLeaseTime[] Parse(NodeData? node) =>
-        [
-            .. (StoredJson.Parse(node?.Data ?? default, LeaseRecordJson.Default.SavedLeaseTimeArray) ?? [])
-                .OfType<SavedLeaseTime>()
-                .Where(entry => entry.Path is not null),
-        ];
+        StoredJson.Parse(node?.Data ?? default, LeaseRecordJson.Default.SavedLeaseTimeArray) ?? [];
 }

@@ -109,20 +109,34 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>Reads leases in one batch. The result has null for each lease that does not exist. Linearizable.</summary>
-    internal async Task<SeenLease?[]> FindAsync(IReadOnlyList<Lease> leases, Deadline deadline)
+    /// <remarks>With <paramref name="skipsUnreadable"/>, an unreadable lease is null too, instead of failing the others.</remarks>
+    internal async Task<SeenLease?[]> FindAsync(IReadOnlyList<Lease> leases, Deadline deadline, bool skipsUnreadable = false)
     {
         NodeData?[] nodes = await znodes.ReadLatestAsync([.. leases.Select(lease => lease.Path)], deadline);
-        return [.. leases.Zip(nodes, Interpret)];
+        return [.. leases.Zip(nodes, InterpretOrSkip)];
+
+        SeenLease? InterpretOrSkip(Lease lease, NodeData? node)
+        {
+            try
+            {
+                return Interpret(lease, node);
+            }
+            catch (WrongKindException) when (skipsUnreadable)
+            {
+                return null;
+            }
+        }
     }
 
     /// <summary>Builds a lease's state from its znode, and tracks its expiry. Returns null if the lease does not exist.</summary>
     internal SeenLease? Interpret(Lease lease, NodeData? node)
     {
-        if (node is null || LeaseRecord.Parse(node.Data) is not { } record)
+        if (node is null)
         {
             return null;
         }
 
+        LeaseRecord record = LeaseRecord.ParseOrThrow(node.Data);
         leaseTable.Track(lease.Path, node, record);
         return new SeenLease(lease, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid));
     }

@@ -15,6 +15,7 @@ internal sealed class LeaseZnodeReader(
     LeaseRepair repair,
     StoreReader store,
     BatchedReads reads,
+    UnreadableLog unreadable,
     CommitPipelines pipelines,
     BackgroundCleanups cleanups
 )
@@ -67,6 +68,11 @@ internal sealed class LeaseZnodeReader(
         if (record is not null)
         {
             leaseTable.Track(path, node, record);
+        }
+        else
+        {
+            // The name of a lease's znode is a secret.
+            unreadable.Report($"{LeaseResource.PathOf(path)}/<lease>", LeaseRecord.Unreadable().Message);
         }
 
         return record;

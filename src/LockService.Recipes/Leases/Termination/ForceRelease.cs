@@ -78,7 +78,7 @@ internal sealed partial class ForceRelease(
         return await ReadLeasesAsync(resource, await ReadOrDiscardAsync(), deadline);
 
         Task<LeaseDocument> ReadOrDiscardAsync() =>
-            directory.Documents.ReplacingUnreadableAsync(resource.Name, () => directory.ReadAsync(resource.Name, CancellationToken.None));
+            directory.Documents.DiscardingUnreadableAsync(resource.Name, () => directory.ReadAsync(resource.Name, CancellationToken.None));
     }
 
     /// <summary>

@@ -69,7 +69,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        Record = nodes is [{ } node] ? LeaseRecord.Parse(node.Data) : null;
+        Record = nodes is [{ } node] ? LeaseRecord.ParseOrThrow(node.Data) : null;
         _isAsked = IsReleased = false;
         _freeSlots = null;
         Bound = nodes[0]?.Stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;

@@ -205,6 +205,11 @@ internal sealed class LeaseObserver : IAsyncDisposable
             // whether the lease was renewed or was ended by another instance.
             _table.Reschedule(lease, TimeSpan.Zero);
         }
+        catch (WrongKindException)
+        {
+            // Retries cannot help. The sweep logs the unreadable resource, and finds the lease again once the resource is readable.
+            _table.Forget(lease.Path);
+        }
         catch (Exception e)
         {
             RetryLater([lease], e);

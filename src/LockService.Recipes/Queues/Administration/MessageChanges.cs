@@ -120,8 +120,8 @@ internal sealed class MessageChanges(
             async (client, token) =>
             {
                 Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
-                IEnumerable<VersionedDelivery> found = await store.ReaderOf(client, tail.Tree).ReadDeliveriesAsync([name], token);
-                return (await message is not null, found.SingleOrDefault());
+                NodeData? found = await client.GetDataAsync(tail.Tree.Delivery(name), token);
+                return (await message is not null, VersionedDelivery.From(name, found));
             },
             deadline
         );

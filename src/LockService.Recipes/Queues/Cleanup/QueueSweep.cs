@@ -1,6 +1,7 @@
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
+using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
@@ -47,22 +48,23 @@ internal sealed class QueueSweep(
             return;
         }
 
+        if (TailRecord.TryParse(tail.Data) is not { } record)
+        {
+            return;
+        }
+
         SegmentName[] segments = await store.ReadAsync(
             tree,
             (reader, token) => reader.ListAsync(QueueFolder.Messages, token),
             cancellationToken
         );
-        if (TailRecord.TryParse(tail.Data) is { } record)
+        foreach (SegmentName segment in record.HasTtl ? _rounds.SegmentsToInspect(segments) : [])
         {
-            foreach (SegmentName segment in record.HasTtl ? _rounds.SegmentsToInspect(segments) : [])
-            {
-                await ttls.ExpireNowAsync(tree, segment, cancellationToken);
-            }
-
-            SegmentName[] full = [.. segments.Where(segment => segment.End <= record.Next[segment.Priority])];
-            await RemoveFinishedAsync(tree, full, cancellationToken);
+            await ttls.ExpireNowAsync(tree, segment, cancellationToken);
         }
 
+        SegmentName[] full = [.. segments.Where(segment => segment.End <= record.Next[segment.Priority])];
+        await RemoveFinishedAsync(tree, full, cancellationToken);
         await RemoveKeysAsync(tree, cancellationToken);
     }
 
@@ -121,9 +123,7 @@ internal sealed class QueueSweep(
     {
         NodeData?[] nodes = await reader.GetDataAsync([shard, .. paths], latest: false, cancellationToken);
         NodeData?[] keys = nodes[1..];
-        bool[] isKept = await Task.WhenAll(
-            keys.Select(async key => key is null || await reader.FindOriginalAsync(key, sharedClock.Now, cancellationToken) is not null)
-        );
+        bool[] isKept = await Task.WhenAll(keys.Select(IsKeptAsync));
         if (nodes[0] is not { } parent || !isKept.Contains(false))
         {
             return null;
@@ -138,6 +138,18 @@ internal sealed class QueueSweep(
         }
 
         return write;
+
+        async Task<bool> IsKeptAsync(NodeData? key)
+        {
+            try
+            {
+                return key is null || await reader.FindOriginalAsync(key, sharedClock.Now, cancellationToken) is not null;
+            }
+            catch (WrongKindException)
+            {
+                return true;
+            }
+        }
     }
 
     /// <summary>

@@ -135,6 +135,11 @@ internal sealed class DelayTimers : IAsyncDisposable
                 _timed.TryRemove(new(path, version));
             }
         }
+        catch (WrongKindException)
+        {
+            // Retries cannot help. The sweep finds the delay again once the queue is readable.
+            _timed.TryRemove(new(path, version));
+        }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             _background.Report(WorkName, e, delaysClients: true);

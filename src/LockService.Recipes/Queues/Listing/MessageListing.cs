@@ -46,7 +46,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                         .Live(state, now)
                         .Where(message => last is not { } seen || message.Priority != seen.Priority || message.Number > seen.Number);
                     // Read one more than the limit to find out whether there is a next page.
-                    foreach (MessageName[] chunk in names.Take(limit + 1 - found.Count).Chunk(ReadAtOnce))
+                    foreach (MessageName[] chunk in names.Chunk(Math.Min(ReadAtOnce, limit + 1 - found.Count)))
                     {
                         foreach (SeenMessage message in await ReadAsync(reader, tree, chunk, state, token))
                         {
@@ -104,7 +104,9 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         var messages = new List<SeenMessage>();
         for (int i = 0; i < names.Length; i++)
         {
-            if (found[i] is { } message)
+            // An unreadable record fails a request for its message, but not a list.
+            bool isSkipped = state is not null && seen[i] is { } record && DeliveryRecord.Parse(record.Data) is null;
+            if (found[i] is { } message && !isSkipped)
             {
                 DeliveryRecord? delivery = VersionedDelivery.From(names[i], seen[i])?.Record;
                 if (names[i].HasExpired(now) && delivery?.State != DeliveryState.Leased)

@@ -1,11 +1,12 @@
 using LockService.Recipes.Queues.Storage;
+using LockService.Store;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Reading;
 
 /// <summary>Reads the znodes of one queue on one session, through <see cref="BatchedReads"/> and by default without a sync.</summary>
-internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, QueueTree tree)
+internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, ZooKeeperClient client, QueueTree tree)
 {
     /// <summary>The number of directories whose sizes are read in one request.</summary>
     private const int SizesAtOnce = 500;
@@ -76,37 +77,46 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
         return new SegmentContent([.. found.Select(directory => MessageName.ParseAll(directory?.Names).ToHashSet())]);
     }
 
-    /// <summary>Reads the delivery records of messages. Messages without a record are left out.</summary>
+    /// <summary>Reads the delivery records of messages. Messages without a readable record are left out.</summary>
     internal async Task<IEnumerable<VersionedDelivery>> ReadDeliveriesAsync(
         IReadOnlyCollection<MessageName> names,
         CancellationToken cancellationToken
-    )
-    {
-        NodeData?[] found = await reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellationToken);
-        return names.Zip(found, VersionedDelivery.From).OfType<VersionedDelivery>();
-    }
+    ) => (await WithDeliveriesAsync(names, cancellationToken)).Select(message => message.Delivery).OfType<VersionedDelivery>();
 
-    /// <summary>Returns every given message together with its delivery record, which is null if the message has none.</summary>
+    /// <summary>
+    /// Returns the given messages with their delivery records, which are null if they have none. A message whose record is unreadable is
+    /// logged and left out, so that it is never changed and does not hold up the others.
+    /// </summary>
     internal async Task<IReadOnlyList<ReadyMessage>> WithDeliveriesAsync(
         IReadOnlyCollection<MessageName> names,
         CancellationToken cancellationToken
     )
     {
         NodeData?[] found = await reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellationToken);
-        return [.. names.Zip(found, (name, node) => new ReadyMessage(name, VersionedDelivery.From(name, node)))];
+        var messages = new List<ReadyMessage>(names.Count);
+        foreach ((MessageName name, NodeData? node) in names.Zip(found))
+        {
+            try
+            {
+                messages.Add(new ReadyMessage(name, VersionedDelivery.From(name, node)));
+            }
+            catch (WrongKindException e)
+            {
+                unreadable.Report(tree.Delivery(name), e.Message);
+            }
+        }
+
+        return messages;
     }
 
     /// <summary>
     /// Given the znode of a deduplication key, returns the id of the earlier message that a new message with this key would duplicate.
     /// Returns null if the key has expired, so that it may be used again.
     /// </summary>
+    /// <exception cref="WrongKindException">The key is unreadable.</exception>
     internal async Task<string?> FindOriginalAsync(NodeData key, long now, CancellationToken cancellationToken)
     {
-        if (Deduplication.Parse(key.Data) is not var (messageId, expiresAt))
-        {
-            return null;
-        }
-
+        (string messageId, long expiresAt) = ParseKey(key);
         if (expiresAt != 0)
         {
             return expiresAt > now ? messageId : null;
@@ -127,11 +137,14 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
             NodeData? node = (
                 await reads.GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellationToken)
             )[0];
-            moved = node is null ? null : Deduplication.Parse(node.Data)?.MessageId;
+            moved = node is null ? null : ParseKey(node).MessageId;
         } while (moved is not null && moved != last);
 
         return null;
     }
+
+    private static (string MessageId, long ExpiresAt) ParseKey(NodeData key) =>
+        Deduplication.Parse(key.Data) ?? throw WrongKindException.UnreadableRecord("a deduplication key");
 
     /// <summary>Whether a message is still in the queue. An expired message counts only while it is leased.</summary>
     private async Task<bool> HasAsync(string messageId, long now, CancellationToken cancellationToken)
@@ -165,9 +178,10 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
 /// <summary>A message's delivery record with the version of its znode.</summary>
 internal sealed record VersionedDelivery(MessageName Name, int Version, DeliveryRecord Record)
 {
-    /// <summary>Parses a delivery znode; null if it is missing or its data is invalid.</summary>
+    /// <summary>Parses a delivery znode; null if it is missing.</summary>
+    /// <exception cref="WrongKindException">The data is not a delivery record.</exception>
     internal static VersionedDelivery? From(MessageName name, NodeData? node) =>
-        node is { } found && DeliveryRecord.Parse(found.Data) is { } record
-            ? new VersionedDelivery(name, found.Stat.Version, record)
-            : null;
+        node is null
+            ? null
+            : new(name, node.Stat.Version, DeliveryRecord.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("a message"));
 }

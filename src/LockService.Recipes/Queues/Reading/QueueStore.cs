@@ -11,14 +11,20 @@ namespace LockService.Recipes.Queues.Reading;
 /// A method that takes a <see cref="ZooKeeperClient"/> makes one attempt on that session. The others retry transient failures, until the
 /// given deadline or one that starts with the call (<see cref="StoreReader"/>).
 /// </remarks>
-internal sealed class QueueStore(StoreReader store, BatchedReads reads, CoordinationOptions options, TimeProvider clock)
+internal sealed class QueueStore(
+    StoreReader store,
+    BatchedReads reads,
+    UnreadableLog unreadable,
+    CoordinationOptions options,
+    TimeProvider clock
+)
 {
     internal string Root => options.Root;
 
     /// <summary>The deadline for ZooKeeper calls that start now.</summary>
     internal Deadline NewDeadline() => Deadline.After(options.StoreDeadline, clock);
 
-    internal QueueReader ReaderOf(ZooKeeperClient client, QueueTree tree) => new(reads, client, tree);
+    internal QueueReader ReaderOf(ZooKeeperClient client, QueueTree tree) => new(reads, unreadable, client, tree);
 
     internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, Deadline deadline) =>
         store.ReadAsync(read, deadline);
@@ -49,7 +55,7 @@ internal sealed class QueueStore(StoreReader store, BatchedReads reads, Coordina
 
     /// <summary>Finds a queue by its name.</summary>
     /// <returns>The queue's paths and its tail znode; null if the queue does not exist.</returns>
-    /// <exception cref="WrongKindException">The pointer names an incarnation that has no tail.</exception>
+    /// <exception cref="WrongKindException">The pointer is unreadable, or names an incarnation that has no tail.</exception>
     internal async Task<(QueueTree Tree, NodeData Tail)?> FindAsync(
         ZooKeeperClient client,
         string name,
@@ -59,12 +65,14 @@ internal sealed class QueueStore(StoreReader store, BatchedReads reads, Coordina
     {
         var pointer = new QueueTree(Root, name, "");
         QueueTree? withoutTail = null;
-        while (
-            await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellationToken)
-                is [{ Data.Length: QueueTree.IncarnationLength } incarnation]
-        )
+        while (await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellationToken) is [{ } incarnation])
         {
             QueueTree tree = pointer with { Incarnation = Encoding.ASCII.GetString(incarnation.Data.Span) };
+            if (tree.Incarnation.Length != QueueTree.IncarnationLength || !tree.Incarnation.All(char.IsAsciiHexDigit))
+            {
+                throw WrongKindException.UnreadableRecord("a queue", tree.Pointer);
+            }
+
             if (tree == withoutTail)
             {
                 // A second read found the same incarnation without a tail. The service deletes the pointer and the tail in one transaction,

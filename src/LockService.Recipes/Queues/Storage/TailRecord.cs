@@ -40,9 +40,7 @@ internal sealed record TailRecord : StoredRecord
 
     /// <summary>Returns null if the data is not a tail.</summary>
     internal static TailRecord? TryParse(ReadOnlyMemory<byte> data) =>
-        StoredJson.Parse(data, TailRecordJson.Default.TailRecord) is { Next.Count: MessageName.Priorities, Settings: not null } tail
-            ? tail
-            : null;
+        StoredJson.Parse(data, TailRecordJson.Default.TailRecord) is { Next.Count: MessageName.Priorities } tail ? tail : null;
 
     /// <exception cref="WrongKindException">The data is not a tail.</exception>
     internal static TailRecord Parse(ReadOnlyMemory<byte> data) => TryParse(data) ?? throw new WrongKindException(UnreadableError);
