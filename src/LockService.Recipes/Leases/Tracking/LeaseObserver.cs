@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases.Model;
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;

@@ -4,7 +4,7 @@ using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues.Dequeueing;
 
-/// <summary>The part of a <see cref="ReadyWindow"/> that caches the ready retries of one priority, and orders them. Not thread-safe.</summary>
+/// <summary>The part of a <see cref="ReadyWindow"/> that caches and orders the ready retries of one priority. Not thread-safe.</summary>
 /// <remarks>
 /// If the oldest retry always came first, a few messages that keep returning would starve the other retries. So retries are delivered in
 /// <em>rounds</em> of ascending message numbers, like a disk's circular scan (C-SCAN). A round covers only the messages that existed when
