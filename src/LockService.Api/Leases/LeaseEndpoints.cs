@@ -100,8 +100,8 @@ internal static class LeaseEndpoints
 
     /// <summary>Watch a lease</summary>
     /// <remarks>
-    /// Streams one server-sent event that says how the lease ended: `released`, `expired` or `revoked`,
-    /// which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
+    /// Streams one server-sent event that says how the lease ended: `released`, `expired` or `revoked`, which ends the stream. Events can
+    /// be delayed or lost with the connection, so the holder must still track the TTL itself.
     /// </remarks>
     private static async Task<Results<EventStream, LeaseLost>> ListenAsync(
         LeaseIdInPath path,

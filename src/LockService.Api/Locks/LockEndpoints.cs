@@ -174,10 +174,10 @@ internal static class LockEndpoints
 
     /// <summary>Watch a lock</summary>
     /// <remarks>
-    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you
-    /// disconnect. A `resync` event with the lock's full state is sent first, and again whenever events may have been missed. Send
-    /// `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the
-    /// change, so do not rely on them for mutual exclusion.
+    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync`
+    /// event with the lock's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an
+    /// earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them
+    /// for mutual exclusion.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,

@@ -189,10 +189,10 @@ internal static class SemaphoreEndpoints
 
     /// <summary>Watch a semaphore</summary>
     /// <remarks>
-    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you
-    /// disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send
-    /// `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for
-    /// a changed limit or for waiters that give up.
+    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `released`, `expired` and `revoked` until you disconnect. A `resync`
+    /// event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume
+    /// an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for a changed limit or for
+    /// waiters that give up.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,

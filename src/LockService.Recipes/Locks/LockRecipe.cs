@@ -187,8 +187,8 @@ internal sealed class LockRecipe(
         feeds.SubscribeAsync(leases.Resource(name), next => next, lastEventId, cancellationToken);
 
     /// <summary>
-    /// Subscribes to the end of one lease, which is the only event. If this instance
-    /// missed how the lease ended, it reports <see cref="LeaseEventType.Expired"/>. Dispose the subscription to stop.
+    /// Subscribes to the end of one lease, which is the only event. If this instance missed how the lease ended, it reports <see
+    /// cref="LeaseEventType.Expired"/>. Dispose the subscription to stop.
     /// </summary>
     /// <returns>Null if the lease has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
