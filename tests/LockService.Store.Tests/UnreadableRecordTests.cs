@@ -59,7 +59,7 @@ public sealed class UnreadableRecordTests
         {
             // The first instance has timers for the record, and the second finds it only in its sweeps.
             var log = new FakeLogCollector();
-            await using var first = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            await using var first = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
             (string path, Func<Coordination, Task> use) = await CreateAsync(cluster, first, kind);
             string stored = Encoding.Latin1.GetString((await cluster.Observer.GetDataAsync(path))!.Data.Span);
             string changed = at is null ? inserted : stored.Insert(stored.IndexOf(at, StringComparison.Ordinal), inserted);
@@ -72,7 +72,7 @@ public sealed class UnreadableRecordTests
                 await stopped.Queues.DequeueAsync("good", 1, TimeSpan.Zero, s_ttl, default);
             }
 
-            await using var second = new Coordination(cluster.Options(), cluster.Clock, log.NewFactory());
+            await using var second = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
 
             var error = await Assert.ThrowsAsync<WrongKindException>(() => use(second));
             await second.Get<Sweeps>().RunAsync(default);

@@ -82,12 +82,11 @@ internal sealed class Cluster
         // without a fault: some take five round trips and may be retried.
         Distance = random.Next(4) == 0 ? Options.StoreDeadline / random.Next(60, 1_000) : TimeSpan.Zero;
         Instances = new ServiceInstance[random.Next(2, 5)];
+        Caller = new Caller(Scheduler, Outside, () => Instances) { Latency = () => Milliseconds(0.05, 1) };
         for (int i = 0; i < Instances.Length; i++)
         {
             Start(i);
         }
-
-        Caller = new Caller(Scheduler, Outside, () => Instances) { Latency = () => Milliseconds(0.05, 1) };
     }
 
     internal Random Random { get; }
