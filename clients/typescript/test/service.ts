@@ -22,7 +22,7 @@ export async function eventually(what: string, condition: () => Promise<boolean>
   }
 }
 
-/** A service process with the embedded store, which can be killed and restarted. `LOCKSERVICE_TEST_SERVICE` names its executable. */
+/** A service process with the embedded store, which can be killed and restarted. `LOCKSERVICE_TEST_COMMAND` starts it. */
 export class Service {
   readonly #data = mkdtempSync(join(tmpdir(), "lockservice-js-"));
   #process: ChildProcess | undefined;
@@ -42,14 +42,14 @@ export class Service {
   }
 
   async start(): Promise<void> {
-    const executable = process.env["LOCKSERVICE_TEST_SERVICE"];
-    if (!executable) {
-      throw new Error("LOCKSERVICE_TEST_SERVICE must be the path of the service's executable.");
+    const command = process.env["LOCKSERVICE_TEST_COMMAND"];
+    if (!command) {
+      throw new Error("LOCKSERVICE_TEST_COMMAND must be the command that runs the service's executable.");
     }
 
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("LOCKSERVICE_")));
     const settings = ["--urls", this.url, `--LockService:DataDirectory=${this.#data}`, "--LockService:StoreDeadlineMs=60000"];
-    const running = spawn(executable, settings, { env, stdio: ["ignore", "pipe", "inherit"] });
+    const running = spawn("sh", ["-c", `exec ${command} "$@"`, "sh", ...settings], { env, stdio: ["ignore", "pipe", "inherit"] });
     let log = "";
     running.stdout.on("data", (part: Buffer) => (log = (log + part.toString()).slice(-5_000)));
     this.#process = running;

@@ -1,4 +1,3 @@
-using LockService.Store;
 using LockService.Store.Feeds;
 
 namespace LockService.Recipes.Leases;

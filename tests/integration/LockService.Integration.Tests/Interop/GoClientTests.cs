@@ -1,4 +1,3 @@
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Integration.Tests.Interop;
@@ -7,14 +6,7 @@ namespace LockService.Integration.Tests.Interop;
 public sealed class GoClientTests
 {
     [Fact]
-    public Task Client_passes_its_own_tests() =>
-        RunAsync(
-            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000",
-            "go",
-            "test",
-            "-vet=off",
-            "./..."
-        );
+    public Task Client_passes_its_own_tests() => RunAsync(Tool.ServiceCommand, "go", "test", "-vet=off", "./...");
 
     [Fact]
     public async Task Gofmt_finds_nothing() => Assert.Equal("", await RunAsync("gofmt", "-l", "."));

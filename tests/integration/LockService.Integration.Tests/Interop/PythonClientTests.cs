@@ -1,4 +1,3 @@
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Integration.Tests.Interop;
@@ -51,15 +50,7 @@ public sealed class PythonClientTests
         );
     }
 
-    private static Task<string> PytestAsync(string marker) =>
-        RunAsync(
-            $"LOCKSERVICE_TEST_COMMAND='{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000",
-            Python,
-            "-m",
-            "pytest",
-            "-m",
-            marker
-        );
+    private static Task<string> PytestAsync(string marker) => RunAsync(Tool.ServiceCommand, Python, "-m", "pytest", "-m", marker);
 
     /// <param name="command">Environment variable assignments, followed by a command.</param>
     private static Task<string> RunAsync(params string[] command) => Tool.RunAsync("env", ["--chdir=python", .. command]);

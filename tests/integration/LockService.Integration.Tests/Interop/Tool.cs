@@ -29,6 +29,10 @@ internal static class Tool
 
     private static readonly Lazy<Task> s_packages = new(InstallPackagesAsync);
 
+    /// <summary>The variable with which a client's own tests start the service. The long deadline only keeps a busy machine from causing retries.</summary>
+    internal static string ServiceCommand { get; } =
+        $"LOCKSERVICE_TEST_COMMAND={string.Join(' ', OrdinaryUser.Prefix)} '{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000";
+
     /// <summary>Runs a tool listed in <c>dotnet-tools.json</c>.</summary>
     internal static async Task<string> RunDotnetToolAsync(params string[] command)
     {
