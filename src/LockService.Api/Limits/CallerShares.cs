@@ -81,14 +81,16 @@ internal sealed class CallerShares(
     {
         try
         {
-            if (isAdmitted)
-            {
-                connection.Admit();
-            }
-
+            // Check the client's share first. A connection beyond it must stay pending, where it can be evicted: a slow request keeps it
+            // open, so one client could otherwise occupy all connections in use.
             if (percent < 100)
             {
                 connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(limits.MaxConnections, percent));
+            }
+
+            if (isAdmitted)
+            {
+                connection.Admit();
             }
         }
         catch (ProblemException)

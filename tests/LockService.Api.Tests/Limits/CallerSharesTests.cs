@@ -93,6 +93,33 @@ public sealed class CallerSharesTests
     }
 
     [Fact]
+    public async Task Slow_renewal_beyond_the_connection_quota_does_not_take_the_capacity_of_other_clients()
+    {
+        await using InProcessService service = await InProcessService.StartAsync(
+            "MaxConnections=10",
+            "PrincipalSharePercent=10",
+            "TrustedProxies=127.0.0.1"
+        );
+        string head =
+            $"POST /v1/locks/a/renew HTTP/1.1\r\nHost: localhost\r\n{s_alice.Item1}: {s_alice.Item2}\r\n"
+            + "Content-Type: application/json\r\nContent-Length: 100\r\nExpect: 100-continue\r\n\r\n";
+        List<TcpClient> slow = [.. Enumerable.Range(0, 10).Select(_ => new TcpClient())];
+        foreach (TcpClient client in slow)
+        {
+            await client.ConnectAsync(IPAddress.Loopback, service.Address.Port);
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head));
+            using var reader = new StreamReader(client.GetStream(), leaveOpen: true);
+            Assert.Equal("HTTP/1.1 100 Continue", await reader.ReadLineAsync());
+        }
+
+        using var other = new TcpClient();
+        string response = await AskAsync(other, service.Address, s_bob);
+
+        slow.ForEach(client => client.Dispose());
+        Assert.StartsWith("HTTP/1.1 200", response, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Client_that_creates_many_counters_leaves_capacity_for_others()
     {
         await using InProcessService service = await InProcessService.StartAsync(
