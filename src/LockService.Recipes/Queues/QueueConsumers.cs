@@ -102,10 +102,12 @@ internal sealed class QueueConsumers(
         // Omit the reason from the delivery history if the store is nearly full. The quotas never reject a nack, so they could not stop
         // this optional text from using up the remaining capacity.
         reason = quotas.IsNearlyFull ? null : reason;
+        TimeSpan postponement = outcome == DeliveryEnd.Released ? delay.GetValueOrDefault() : TimeSpan.Zero;
         return await leases.ChangeAsync(
             queue.Cache,
             leaseIds,
-            (leased, settings) => leased.Ended(settings, outcome, reason, delay, sharedClock.Latest),
+            (leased, settings) =>
+                leased.Ended(settings, outcome, reason, delay, sharedClock.Latest).Postponed(postponement, sharedClock.WallMs),
             isExtension: false,
             NewDeadline(),
             cancellationToken

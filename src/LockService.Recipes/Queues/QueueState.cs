@@ -31,7 +31,8 @@ public sealed record QueueState(string Name, QueueSettings Settings)
     public TimeSpan? OldestAge { get; init; }
 
     /// <summary>
-    /// For how long the queue has had a due message but no acknowledgement, to about a minute. Zero while the queue is paused.
+    /// For how long the queue has had a due message but no acknowledgement, to about a minute. A postponed message counts from the
+    /// end of its delay. Zero while the queue is paused.
     /// </summary>
     public TimeSpan WithoutProgress { get; init; }
 }

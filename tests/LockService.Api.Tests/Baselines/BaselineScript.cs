@@ -202,6 +202,17 @@ internal sealed class BaselineScript(Caller caller)
         string[] leaseIds = LeasesOf(await NowAndRetryAsync($"POST {Queue}/dequeue", dequeue, "leaseMs"));
         await NowAsync($"POST {Queue}/enqueue", new { body = "retrying" });
         await FailNextMessageAsync(HourMs);
+        await NowAsync($"POST {Queue}/enqueue", new { body = "postponed" });
+        string[] postponed = LeasesOf(await NowAsync($"POST {Queue}/dequeue", dequeue));
+        await NowAsync(
+            $"POST {Queue}/nack",
+            new
+            {
+                leaseIds = postponed,
+                outcome = "released",
+                delayMs = HourMs,
+            }
+        );
         await NowAsync($"POST {Queue}/enqueue", new { body = "returned" });
         await FailNextMessageAsync();
         await NowAsync($"POST {Queue}/enqueue", new { body = "blocked", groupId = "g" });

@@ -22,7 +22,10 @@ internal sealed class QueueListing(
     SharedClock sharedClock
 )
 {
-    /// <summary>The limits of the search for the oldest message of one priority: its first segments, and the first due messages of each.</summary>
+    /// <summary>
+    /// The limits of the search for the oldest message of one priority: its first segments, and the first due messages of each. They apply
+    /// separately to the messages that wait for a redelivery, so that postponed messages cannot hide the ready and leased ones behind them.
+    /// </summary>
     private const int MaxSearchedSegments = 8;
     private const int MaxSearchedMessages = 16;
 
@@ -108,13 +111,12 @@ internal sealed class QueueListing(
         SegmentContent[] heads = await Task.WhenAll(listed.Values);
         long now = await ttls.ObserveAsync(tree, heads.SelectMany(head => head.On(QueueFolder.Messages)), cancellationToken);
         IEnumerable<IEnumerable<Task<SegmentContent>>> searches = segments
-            .Where(segment =>
-                sizes.Of(QueueFolder.Messages, segment) > sizes.Of(QueueFolder.Delayed, segment) + sizes.Of(QueueFolder.Dead, segment)
-            )
             .GroupBy(segment => segment.Priority)
+            .Select(priority => SegmentsToSearch([.. priority], sizes))
             .Select(due => due.Select(segment => listed.GetValueOrDefault(segment) ?? reader.ReadAsync(segment, cancellationToken)));
-        long? dueSince = (await Task.WhenAll(searches.Select(due => FindOldestAsync(client, tree, due, now, cancellationToken)))).Min();
-        long? progressAt = (await restarts).Select(znode => znode?.Stat.ModifiedAt).Append(dueSince).Max();
+        Oldest[] oldest = await Task.WhenAll(searches.Select(due => FindOldestAsync(client, tree, due, now, cancellationToken)));
+        long? workSince = oldest.Min(found => found.WorkSinceMs);
+        long? progressAt = (await restarts).Select(znode => znode?.Stat.ModifiedAt).Append(workSince).Max();
         long Count(MessageState state)
         {
             long stored = segments.Sum(segment => (long)sizes.Of(state, segment));
@@ -129,19 +131,28 @@ internal sealed class QueueListing(
             Delayed = Count(MessageState.Delayed),
             Leased = Count(MessageState.Leased),
             DeadLettered = Count(MessageState.Dead),
-            OldestAge = AgeOf(dueSince),
-            WithoutProgress = record.IsPaused || dueSince is null ? TimeSpan.Zero : AgeOf(progressAt)!.Value,
+            OldestAge = AgeOf(oldest.Min(found => found.DueSinceMs)),
+            WithoutProgress = record.IsPaused || workSince is null ? TimeSpan.Zero : AgeOf(progressAt)!.Value,
         };
     }
 
     private TimeSpan? AgeOf(long? wallMs) => wallMs is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, sharedClock.WallMs - at)) : null;
 
-    /// <summary>Returns when the oldest message in the segments of one priority first became due; null if no message is due.</summary>
+    private static IEnumerable<SegmentName> SegmentsToSearch(SegmentName[] segments, SegmentSizes sizes)
+    {
+        IEnumerable<SegmentName> retrying = segments.Where(segment => sizes.Of(QueueFolder.Retrying, segment) > 0);
+        IEnumerable<SegmentName> active = segments.Where(segment =>
+            sizes.Of(QueueFolder.Messages, segment) > sizes.Of(MessageState.Delayed, segment) + sizes.Of(MessageState.Dead, segment)
+        );
+        return segments.Intersect([.. retrying.Take(MaxSearchedSegments), .. active.Take(MaxSearchedSegments)]);
+    }
+
+    /// <summary>Finds the oldest message and the oldest work in the segments of one priority.</summary>
     /// <remarks>
-    /// Delayed messages become due out of order, so the search continues up to the first message that had no delay. If it reaches its
-    /// limits before that, the result can be too late, but never too early.
+    /// Delayed messages become due out of order, so the search continues up to the first message that was neither delayed nor postponed. If
+    /// it reaches its limits before that, the result can be too late, but never too early.
     /// </remarks>
-    private async Task<long?> FindOldestAsync(
+    private async Task<Oldest> FindOldestAsync(
         ZooKeeperClient client,
         QueueTree tree,
         IEnumerable<Task<SegmentContent>> segments,
@@ -149,28 +160,60 @@ internal sealed class QueueListing(
         CancellationToken cancellationToken
     )
     {
-        List<long?> times = [];
-        foreach (Task<SegmentContent> segment in segments.Take(MaxSearchedSegments))
+        List<long?> dueTimes = [];
+        List<long?> workTimes = [];
+        foreach (Task<SegmentContent> segment in segments)
         {
             SegmentContent content = await segment;
-            MessageName[] due = [.. content.Due(now).Take(MaxSearchedMessages)];
+            MessageName[] due =
+            [
+                .. content
+                    .Due(now)
+                    .GroupBy(content.On(QueueFolder.Retrying).ToHashSet().Contains)
+                    .SelectMany(names => names.Take(MaxSearchedMessages))
+                    .OrderBy(name => name.Number),
+            ];
             MessageName[] recorded = [.. due.Where(content.On(QueueFolder.Deliveries).Contains)];
-            IEnumerable<VersionedDelivery> records = await store.ReaderOf(client, tree).ReadDeliveriesAsync(recorded, cancellationToken);
-            VersionedDelivery[] delayed = [.. records.Where(delivery => delivery.Record.DueSinceMs > 0)];
-            times.AddRange(delayed.Select(delivery => (long?)delivery.Record.DueSinceMs));
-            MessageName[] undelayed = [.. due.Except(delayed.Select(delivery => delivery.Name))];
-            if (undelayed.Length > 0)
+            List<MessageName> dueSinceEnqueue = [.. due];
+            List<MessageName> workSinceEnqueue = [.. due];
+            foreach (var (name, _, record) in await store.ReaderOf(client, tree).ReadDeliveriesAsync(recorded, cancellationToken))
             {
-                // In a busy queue, the first message may have been acknowledged since it was listed.
-                Stat?[] found = await Task.WhenAll(
-                    new[] { undelayed[0], undelayed[^1] }
-                        .Distinct()
-                        .Select(name => client.ExistsAsync(tree.Message(name), cancellationToken))
-                );
-                return times.Concat(found.Select(message => message?.CreatedAt)).Min();
+                if (record.DueSinceMs > 0)
+                {
+                    dueTimes.Add(record.DueSinceMs);
+                    dueSinceEnqueue.Remove(name);
+                }
+
+                if (record.DueSinceMs > 0 || record.PostponedUntilMs > 0)
+                {
+                    workTimes.Add(Math.Max(record.DueSinceMs, record.PostponedUntilMs));
+                    workSinceEnqueue.Remove(name);
+                }
+            }
+
+            long? enqueuedAt = await FirstEnqueueAsync(dueSinceEnqueue);
+            dueTimes.Add(enqueuedAt);
+            if (workSinceEnqueue.Count > 0)
+            {
+                workTimes.Add(workSinceEnqueue.SequenceEqual(dueSinceEnqueue) ? enqueuedAt : await FirstEnqueueAsync(workSinceEnqueue));
+                break;
             }
         }
 
-        return times.Min();
+        return new Oldest(dueTimes.Min(), workTimes.Min());
+
+        // Reads the last message too, because in a busy queue the first may have been acknowledged since it was listed.
+        async Task<long?> FirstEnqueueAsync(List<MessageName> names)
+        {
+            Stat?[] found = await Task.WhenAll(
+                names.Take(1).Union(names.TakeLast(1)).Select(name => client.ExistsAsync(tree.Message(name), cancellationToken))
+            );
+            return found.Min(message => message?.CreatedAt);
+        }
     }
+
+    /// <summary>Two times in Unix milliseconds; null if no message has become due.</summary>
+    /// <param name="DueSinceMs">The earliest time at which a message first became due.</param>
+    /// <param name="WorkSinceMs">The same, but a postponed message counts from the end of its delay, which can be in the future.</param>
+    private readonly record struct Oldest(long? DueSinceMs, long? WorkSinceMs);
 }

@@ -44,6 +44,12 @@ internal sealed record DeliveryRecord : StoredRecord
     public long DueSinceMs { get; init; }
 
     /// <summary>
+    /// The end of the latest delay that a release or an operator asked for, in Unix milliseconds; 0 if there was none. Only for monitoring:
+    /// the message is not work before that time, unlike a failed message that waits for its retry.
+    /// </summary>
+    public long PostponedUntilMs { get; init; }
+
+    /// <summary>
     /// Whether this message blocks the other messages of its group from being leased. A message starts to block its group when it is
     /// leased, and still blocks it while it waits for a redelivery. The group's znode (<see cref="QueueTree.Group"/>) exists exactly while
     /// this is true.
@@ -109,6 +115,7 @@ internal sealed record DeliveryRecord : StoredRecord
             IsRetry = before is { IsRetry: true },
             FirstId = before?.FirstId,
             DueSinceMs = before?.DueSinceMs ?? 0,
+            PostponedUntilMs = before?.PostponedUntilMs ?? 0,
             UnknownFields = before?.UnknownFields,
             Deliveries = Keep([.. before?.Deliveries ?? [], new PastDelivery { AtMs = wallMs, Owner = owner }]),
         };
@@ -132,6 +139,7 @@ internal sealed record DeliveryRecord : StoredRecord
             DeliveryCount = isReleased ? DeliveryCount - 1 : DeliveryCount,
             FirstId = FirstId,
             DueSinceMs = DueSinceMs,
+            PostponedUntilMs = PostponedUntilMs,
             Account = Account,
             UnknownFields = UnknownFields,
             BlocksGroup = BlocksGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
@@ -157,7 +165,16 @@ internal sealed record DeliveryRecord : StoredRecord
                 DueSinceMs = MarkerFolder is QueueFolder.Delayed or QueueFolder.Dead ? wallMs + (long)delay.TotalMilliseconds : DueSinceMs,
                 DeliveryCount = State == DeliveryState.Dead ? 0 : DeliveryCount,
             }
-        ).Delayed(delay, now);
+        )
+            .Postponed(delay, wallMs)
+            .Delayed(delay, now);
+
+    /// <summary>Returns the record with <see cref="PostponedUntilMs"/> set. A delay of zero only cuts a current postponement short.</summary>
+    internal DeliveryRecord Postponed(TimeSpan delay, long wallMs) =>
+        this with
+        {
+            PostponedUntilMs = delay > TimeSpan.Zero ? wallMs + (long)delay.TotalMilliseconds : Math.Min(PostponedUntilMs, wallMs),
+        };
 
     /// <summary>Returns the record in the delayed state, or unchanged if the delay is zero.</summary>
     internal DeliveryRecord Delayed(TimeSpan delay, long now) =>

@@ -90,6 +90,56 @@ public sealed class QueueStallTests
             Assert.Equal((1, 1), await MinutesAsync(instance, "q"));
         });
 
+    [Fact]
+    public Task Postponed_message_keeps_its_age_and_is_work_only_from_the_time_it_is_due() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await EnqueueAsync(instance, "q", 1);
+            await ReleaseAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
+            Assert.Equal((1, 0), await MinutesAsync(instance, "q"));
+
+            await cluster.PassAsync(TimeSpan.FromMinutes(2));
+            Assert.Equal((3, 1), await MinutesAsync(instance, "q"));
+
+            await ReleaseAsync(instance, "q", 1, TimeSpan.Zero);
+            await FailAsync(instance, "q");
+            Assert.Equal((3, 1), await MinutesAsync(instance, "q"));
+        });
+
+    [Fact]
+    public Task Operator_postpones_a_failed_message_and_brings_it_forward_again() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await EnqueueAsync(instance, "q", 1);
+            string id = await FailAsync(instance, "q");
+
+            await instance.Queues.Messages.ChangeAsync("q", id, TimeSpan.FromHours(1), null, null, default);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
+            Assert.Equal((1, 0), await MinutesAsync(instance, "q"));
+
+            await instance.Queues.Messages.ChangeAsync("q", id, TimeSpan.Zero, null, null, default);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
+            Assert.Equal((2, 1), await MinutesAsync(instance, "q"));
+        });
+
+    [Fact]
+    public Task Postponed_messages_do_not_hide_the_work_behind_them() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await EnqueueAsync(instance, "q", 40);
+            await ReleaseAsync(instance, "q", 40, TimeSpan.FromHours(1));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
+
+            await EnqueueAsync(instance, "q", 1);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
+
+            Assert.Equal((2, 1), await MinutesAsync(instance, "q"));
+        });
+
     private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(Coordination instance, string queue)
     {
         QueueState state = (await instance.Queues.GetAsync(queue, default))!;
@@ -104,14 +154,22 @@ public sealed class QueueStallTests
             default
         );
 
-    private static async Task FailAsync(Coordination instance, string queue)
+    private static async Task<string> FailAsync(Coordination instance, string queue)
     {
         LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
         Assert.Empty(await instance.Queues.NackAsync(queue, [message.LeaseId], TimeSpan.FromMinutes(1), CancellationToken.None));
+        return message.MessageId;
     }
 
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue) =>
-        instance.Queues.DequeueAsync(queue, 1, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), null, default);
+    private static async Task ReleaseAsync(Coordination instance, string queue, int count, TimeSpan delay)
+    {
+        string[] leaseIds = [.. (await DequeueAsync(instance, queue, count)).Select(message => message.LeaseId)];
+        Assert.Equal(count, leaseIds.Length);
+        Assert.Empty(await instance.Queues.NackAsync(queue, leaseIds, delay, CancellationToken.None, outcome: DeliveryEnd.Released));
+    }
+
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue, int max = 1) =>
+        instance.Queues.DequeueAsync(queue, max, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), null, default);
 
     private static async Task ConsumeAsync(Coordination instance, string queue)
     {
