@@ -100,7 +100,7 @@ internal sealed record ResourceKind(
     internal static ResourceKind Queues { get; } =
         new(
             "queue",
-            ["queue", "ready", "delayed", "leased", "dead", "oldest"],
+            ["queue", "ready", "delayed", "leased", "dead", "oldest", "state"],
             (client, prefix, isOneLevel) => RowsOf(client.Queues.ListAsync(prefix), isOneLevel, RowOf),
             async (client, name) => await client.Queues.GetAsync(name) is { } queue ? RowOf(queue) : null
         );
@@ -214,7 +214,8 @@ internal sealed record ResourceKind(
             Number(queue.Delayed),
             Number(queue.Leased),
             Number(queue.DeadLettered),
-            Time(queue.OldestAgeMs)
+            Time(queue.OldestAgeMs),
+            queue.Paused ? "paused" : "active"
         );
 
     private static Row RowOf(CounterReply counter) =>

@@ -23,7 +23,10 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
 
         Assert.Equal("paused, 3 ready", await RunAsync("pause", "by-hand", "--reason", "the mail server is down"));
         Assert.True((await client.Queues.GetAsync("by-hand"))!.Paused);
+        Assert.Contains("paused", await RunAsync("get", "by-hand"), StringComparison.Ordinal);
+        Assert.Matches("by-hand .* paused", await RunAsync("list"));
         Assert.Equal("resumed, 3 ready", await RunAsync("resume", "by-hand"));
+        Assert.DoesNotContain("paused", await RunAsync("get", "by-hand"), StringComparison.Ordinal);
         Assert.Equal("", await RunAsync("reschedule", "by-hand", ids[3]));
         Assert.Equal("", await RunAsync("reschedule", "by-hand", ids[0], "--delay", "5m"));
         Assert.Equal("", await RunAsync("delete-message", "by-hand", ids[1]));
