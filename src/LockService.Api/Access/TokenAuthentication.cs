@@ -128,7 +128,7 @@ internal sealed class TokenAuthentication(
     }
 
     /// <summary>The library's messages hide the offending values.</summary>
-    private static string Describe(Exception? failure, JsonWebToken token) =>
+    private string Describe(Exception? failure, JsonWebToken token) =>
         failure switch
         {
             AuthenticationFailureException => failure.Message,
@@ -138,6 +138,8 @@ internal sealed class TokenAuthentication(
                 $"The token is for the audience {Quote(string.Join(", ", token.Audiences))}, not for this service.",
             SecurityTokenInvalidIssuerException => $"The token's issuer {Quote(token.Issuer)} is not the expected one.",
             SecurityTokenNoExpirationException => "The token has no expiry time.",
+            SecurityTokenExpiredException when token.TryGetClaim(access.Value.TokenNameClaim, out Claim? name) =>
+                $"The token of the principal {Quote(name.Value)} expired at {token.ValidTo:u}.",
             SecurityTokenExpiredException => $"The token expired at {token.ValidTo:u}.",
             SecurityTokenNotYetValidException => $"The token is not valid before {token.ValidFrom:u}.",
             _ => $"The token is invalid ({failure?.GetType().Name}).",

@@ -64,6 +64,7 @@ internal static class AuditEntries
         (string type, string verb) = lease.Ending switch
         {
             LeaseEnding.Expired => ("expired", "expired"),
+            LeaseEnding.MaxHold => ("max-hold", "reached its maximum hold time"),
             LeaseEnding.Revoked => ("revoked", "was revoked"),
             _ => ("released", "was released"),
         };
@@ -73,6 +74,7 @@ internal static class AuditEntries
         )
         {
             Event = type,
+            EndZxid = lease.EndZxid,
             Owner = lease.Owner,
             FencingToken = lease.FencingToken,
         };

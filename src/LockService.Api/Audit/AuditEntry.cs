@@ -19,4 +19,7 @@ internal readonly record struct AuditEntry(string Message, AuditedNames Names)
     internal string? Owner { get; init; }
 
     internal long? FencingToken { get; init; }
+
+    /// <summary>The transaction that ended the lease; null for other entries.</summary>
+    internal long? EndZxid { get; init; }
 }

@@ -45,7 +45,7 @@ internal static class AuditLine
         WriteSubject(json, entry);
         if (entry.Request is { } request)
         {
-            WriteRequest(json, request, entry.Problem);
+            WriteRequest(json, request, entry.Problem, entry.Names);
         }
 
         json.WriteEndObject();
@@ -63,14 +63,15 @@ internal static class AuditLine
 
     /// <summary>
     /// Returns why the client was not authenticated, or else the reason that the client gave. Configuration writes send their reason as the
-    /// "comment" parameter.
+    /// "comment" parameter, or as the field of that name in a transaction.
     /// </summary>
-    internal static string? ReasonOf(HttpContext context, ProblemKind? problem)
+    internal static string? ReasonOf(HttpContext context, ProblemKind? problem, AuditedNames names)
     {
         HttpRequest request = context.Request;
         bool isUnauthenticated = problem == ProblemKind.Unauthenticated || problem == ProblemKind.AuthenticationUnavailable;
         string? reason = isUnauthenticated ? context.Features.Get<CredentialRejection>()?.Reason : null;
         reason ??= request.QueryString.HasValue ? (string?)request.Query["reason"] ?? request.Query["comment"] : null;
+        reason ??= context.Features.Get<AuditedOperations>()?.CommentsOn(names);
         return reason?[..Math.Min(MaxText, reason.Length)];
     }
 
@@ -94,9 +95,14 @@ internal static class AuditLine
         {
             json.WriteNumber("FencingToken"u8, token);
         }
+
+        if (entry.EndZxid is { } zxid)
+        {
+            json.WriteNumber("EndZxid"u8, zxid);
+        }
     }
 
-    private static void WriteRequest(Utf8JsonWriter json, HttpContext context, ProblemKind? problem)
+    private static void WriteRequest(Utf8JsonWriter json, HttpContext context, ProblemKind? problem, AuditedNames names)
     {
         if (context.Principal is { } principal)
         {
@@ -110,7 +116,7 @@ internal static class AuditLine
         json.WriteString("Route"u8, RouteOf(context));
         json.WriteNumber("Status"u8, context.Response.StatusCode);
         WriteIfPresent(json, "Code"u8, problem?.Code);
-        WriteIfPresent(json, "Reason"u8, ReasonOf(context, problem));
+        WriteIfPresent(json, "Reason"u8, ReasonOf(context, problem, names));
     }
 
     private static void WriteIfPresent(Utf8JsonWriter json, ReadOnlySpan<byte> field, string? value)

@@ -48,7 +48,7 @@ internal sealed partial class AuditLog : IDisposable
         }
         else if (entry.Request is { } context)
         {
-            string reason = AuditLine.ReasonOf(context, entry.Problem) is { } why ? $": {why}" : "";
+            string reason = AuditLine.ReasonOf(context, entry.Problem, entry.Names) is { } why ? $": {why}" : "";
             string caller = context.Principal ?? CallerAddress.Of(context);
             Log.Request(_log, entry.Message, reason, context.TraceIdentifier, caller);
         }
@@ -66,7 +66,7 @@ internal sealed partial class AuditLog : IDisposable
 
     private void OnLeaseEnded(EndedLease lease)
     {
-        if (IsEnabled && (lease.Ending != LeaseEnding.Expired || _trail.TryCountExpiry()))
+        if (IsEnabled && (lease.Ending is LeaseEnding.Released or LeaseEnding.Revoked || _trail.TryCountExpiry()))
         {
             Write(AuditCategory.Change, AuditEntries.Ended(lease, _clock.GetUtcNow()));
         }

@@ -30,46 +30,69 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
         AuditedReply? reply = context.Features.Get<AuditedReply>();
         if (CategoryOf(context, access, problem) is { } category && (category != AuditCategory.Rejection || TryCountRejection(context)))
         {
-            // A rejected request changed nothing, so one line is enough even if it named many resources.
-            foreach (
-                AuditedNames names in AuditedNames.Of(context, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
-            )
+            foreach (AuditedNames names in NamesToLog(context, access, category))
             {
-                if (category != AuditCategory.Change || _options.AuditAllRequests || !IsRoutine(context, access!, names.Kind))
-                {
-                    log.Write(category, EntryOf(context, problem, reply, names));
-                }
+                log.Write(category, EntryOf(context, problem, reply, names));
             }
         }
 
-        if (
-            (problem == ProblemKind.LeaseLost || reply is AuditedReply.Lost)
-            && HolderActionOf(context) is { } action
-            && TryCountRejection(context)
-        )
+        if (problem == ProblemKind.LeaseLost || reply is AuditedReply.Lost)
         {
-            foreach (AuditedNames names in AuditedNames.Of(context, access?.Kind, (reply as AuditedReply.Lost)?.LeaseIds))
-            {
-                log.Write(AuditCategory.Rejection, AuditEntries.Late(context, problem, names, action));
-            }
+            LogLateRequest(context, access, problem, (reply as AuditedReply.Lost)?.LeaseIds);
+        }
+    }
+
+    private IEnumerable<AuditedNames> NamesToLog(HttpContext context, RouteAccess? access, AuditCategory category)
+    {
+        IEnumerable<AuditedNames> all = AuditedNames.Of(context, access?.Kind);
+        if (category == AuditCategory.Rejection)
+        {
+            // A rejected request changed nothing, so one line is enough even if it named many resources.
+            return all.Take(1);
+        }
+
+        if (_options.AuditAllRequests || access?.VerbOf(context.Request.Method) == Verb.Admin)
+        {
+            return all;
+        }
+
+        return context.Features.Get<AuditedOperations>() is { } operations
+            ? AuditedNames.Of(operations.Items.Where(item => !IsRoutine(item.Action, item.Kind)).Select(item => (item.Kind, item.Name)))
+            : all.Where(names => !IsRoutine(ActionOf(context), names.Kind));
+    }
+
+    private void LogLateRequest(HttpContext context, RouteAccess? access, ProblemKind? problem, IReadOnlyList<string>? lostLeaseIds)
+    {
+        AuditedOperation? failed = context.Features.Get<AuditedOperations>() is { Items: [var only] } ? only : null;
+        if (HolderRequestOf(failed is null ? ActionOf(context) : failed.Action) is not { } request || !TryCountRejection(context))
+        {
+            return;
+        }
+
+        IEnumerable<AuditedNames> lost = failed is null
+            ? AuditedNames.Of(context, access?.Kind, lostLeaseIds)
+            : [new AuditedNames(failed.Kind, [failed.Name])];
+        foreach (AuditedNames names in lost)
+        {
+            log.Write(AuditCategory.Rejection, AuditEntries.Late(context, problem, names, request));
         }
     }
 
     private static AuditEntry EntryOf(HttpContext context, ProblemKind? problem, AuditedReply? reply, AuditedNames names) =>
-        reply is AuditedReply.Lease lease && OperationOf(context) is "acquire" or "campaign"
+        reply is AuditedReply.Lease lease && ActionOf(context) is "acquire" or "campaign"
             ? AuditEntries.Granted(context, names, lease, isReplay: context.Features.Get<KeyedRequest>() is { Replayed: true })
             : AuditEntries.Request(context, problem, names);
 
-    /// <summary>The last segment of the route, such as <c>renew</c>.</summary>
-    private static ReadOnlySpan<char> OperationOf(HttpContext context)
+    /// <summary>The last segment of the route, such as <c>renew</c>, or the method if the route ends in a parameter.</summary>
+    private static ReadOnlySpan<char> ActionOf(HttpContext context)
     {
         string route = AuditLine.RouteOf(context);
-        return route.AsSpan(route.LastIndexOf('/') + 1);
+        return route.EndsWith('}') ? HttpMethods.GetCanonicalizedValue(context.Request.Method) : route.AsSpan(route.LastIndexOf('/') + 1);
     }
 
-    /// <summary>What a holder asks for with this request; null if it is not a request for the holder's own lease.</summary>
-    private static string? HolderActionOf(HttpContext context) =>
-        OperationOf(context) switch
+    /// <summary>What a holder asks for with this action; null if it is not a request for the holder's own lease.</summary>
+    private static string? HolderRequestOf(ReadOnlySpan<char> action) =>
+        action switch
         {
             "renew" or "extend" => "renewal",
             "release" or "resign" or "leave" => "release",
@@ -83,14 +106,13 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
     /// Whether a change to resources of this kind is neither administrative nor part of a lease's history. A release is routine, because
     /// the end of its lease has an entry of its own. Group members have no such entry.
     /// </summary>
-    private static bool IsRoutine(HttpContext context, RouteAccess access, string? kind) =>
-        OperationOf(context) switch
+    private static bool IsRoutine(ReadOnlySpan<char> action, string? kind) =>
+        action switch
         {
             "acquire" or "campaign" or "join" or "leave" or "redrive" => false,
             "release" => kind != "groups",
-            _ => access.VerbOf(context.Request.Method) != Verb.Admin
-                && kind != "config"
-                && !(kind == "counters" && HttpMethods.IsPut(context.Request.Method)),
+            "PUT" => kind is not ("counters" or "config"),
+            _ => kind != "config",
         };
 
     private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));

@@ -11,7 +11,9 @@ namespace LockService.Api.Audit;
 /// <param name="write">Writes to the console or the audit file. Throws if it fails.</param>
 /// <param name="gate">The lock that all writers of that output hold, so that lines do not interleave.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, TimeProvider clock) : IAsyncDisposable
+/// <param name="textLog">Receives the warnings about dropped entries if the audit log is text; null to write them as JSON lines.</param>
+internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, TimeProvider clock, ILogger? textLog = null)
+    : IAsyncDisposable
 {
     /// <summary>The maximum size of buffered changes, about 20,000 lines.</summary>
     internal const int MaxChangeBytes = 8 * 1024 * 1024;
@@ -35,6 +37,9 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
 
     internal static readonly TimeSpan ExpiryWindow = TimeSpan.FromSeconds(10);
 
+    /// <summary>For how long dropped entries are counted before one warning reports them.</summary>
+    internal static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(10);
+
     /// <summary>The batching interval. If the process is killed, the lines of the last interval are lost.</summary>
     private static readonly TimeSpan s_collecting = TimeSpan.FromMilliseconds(50);
 
@@ -50,6 +55,7 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     private ArrayBufferWriter<byte> _waiting = new();
     private ArrayBufferWriter<byte> _written = new();
     private Task? _writing;
+    private ITimer? _warning;
 
     /// <summary>The number of buffered bytes that belong to changes.</summary>
     private int _changeBytes;
@@ -106,7 +112,7 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
             if (_expiries == MaxExpiries)
             {
                 _omittedExpiries++;
-                _writing ??= WriteAsync();
+                ScheduleWarning();
                 return false;
             }
 
@@ -135,6 +141,7 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
 
     public async ValueTask DisposeAsync()
     {
+        ReportDropped();
         Task? writing;
         lock (_lines)
         {
@@ -147,8 +154,10 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     private void Drop(AuditCategory category)
     {
         _dropped = category == AuditCategory.Change ? (_dropped.Changes + 1, _dropped.Others) : (_dropped.Changes, _dropped.Others + 1);
-        _writing ??= WriteAsync();
+        ScheduleWarning();
     }
+
+    private void ScheduleWarning() => _warning ??= clock.CreateTimer(_ => ReportDropped(), null, WarningDelay, Timeout.InfiniteTimeSpan);
 
     /// <summary>Writes batches until the buffer is empty.</summary>
     private async Task WriteAsync()
@@ -168,12 +177,21 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
 
     private void TakeWaiting()
     {
+        lock (_lines)
+        {
+            (_waiting, _written, _changeBytes) = (_written, _waiting, 0);
+        }
+    }
+
+    private void ReportDropped()
+    {
         (long Changes, long Others) dropped;
         long expiries;
         lock (_lines)
         {
-            (_waiting, _written) = (_written, _waiting);
-            (dropped, _dropped, _changeBytes) = (_dropped, default, 0);
+            _warning?.Dispose();
+            _warning = null;
+            (dropped, _dropped) = (_dropped, default);
             (expiries, _omittedExpiries) = (_omittedExpiries, 0);
         }
 
@@ -190,15 +208,28 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
         }
     }
 
-    private void Warn(string message) =>
-        _written.Write(
-            Encoding.UTF8.GetBytes(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{AuditMiddleware.Category}}","Message":"{{message}}"}{{'\n'}}"""
-                )
-            )
+    private void Warn(string message)
+    {
+        if (textLog is not null)
+        {
+            LogDropped(textLog, message);
+            return;
+        }
+
+        string line = string.Create(
+            CultureInfo.InvariantCulture,
+            $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{AuditMiddleware.Category}}","Message":"{{message}}"}{{'\n'}}"""
         );
+        lock (_lines)
+        {
+            // A full buffer must not drop the warning too.
+            _waiting.Write(Encoding.UTF8.GetBytes(line));
+            _writing ??= WriteAsync();
+        }
+    }
+
+    [LoggerMessage(3, LogLevel.Warning, "{Sentence}")]
+    private static partial void LogDropped(ILogger log, string sentence);
 
     /// <returns>
     /// False if the write failed. It may have been partial, so the caller retries the whole batch after a newline that ends any truncated
@@ -227,7 +258,7 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     {
         lock (_lines)
         {
-            if (_waiting.WrittenCount == 0 && _dropped == default && _omittedExpiries == 0)
+            if (_waiting.WrittenCount == 0)
             {
                 _writing = null;
             }

@@ -39,13 +39,12 @@ internal readonly record struct AuditedNames(string? Kind, IReadOnlyList<string>
             .Select(LeasedResource.Of)
             .OfType<LeasedResource>()
             .Select(resource => ((string?)resource.Kind, resource.Name));
-        return named
-            .Concat(leased)
-            .Distinct()
-            .GroupBy(resource => resource.Kind, resource => resource.Name)
-            .SelectMany(Split)
-            .DefaultIfEmpty(inPath);
+        return Of(named.Concat(leased)).DefaultIfEmpty(inPath);
     }
+
+    /// <summary>Groups resources by kind, and splits a group whose names do not fit in one line.</summary>
+    internal static IEnumerable<AuditedNames> Of(IEnumerable<(string? Kind, string Name)> resources) =>
+        resources.Distinct().GroupBy(resource => resource.Kind, resource => resource.Name).SelectMany(Split);
 
     /// <summary>Such as <c>the lock 'report'</c> or <c>the counters 'a', 'b'</c>.</summary>
     public override string ToString() =>

@@ -99,8 +99,12 @@ internal static class GuardSetup
         TimeProvider clock = services.GetRequiredService<TimeProvider>();
         if (services.GetOptions<GuardOptions>().AuditFile is null)
         {
+            ILogger? textLog = services.GetOptions<ServerOptions>().HasJsonLogs
+                ? null
+                : services.GetRequiredService<ILoggerFactory>().CreateLogger(AuditMiddleware.Category);
+
             // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
-            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock);
+            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock, textLog);
         }
 
         // The empty write makes the start fail if the file cannot be written.

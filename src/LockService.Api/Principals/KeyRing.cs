@@ -89,14 +89,19 @@ internal sealed class KeyRing
     /// <summary>Says why <see cref="FindKey"/> found nothing. An unknown id is not quoted, because it could be part of another secret.</summary>
     internal string DescribeRejection(ReadOnlySpan<char> key)
     {
-        if (!ApiKey.TrySplit(key, out ReadOnlySpan<char> id, out _))
+        if (!ApiKey.TrySplit(key, out ReadOnlySpan<char> id, out ReadOnlySpan<char> secret))
         {
             return "The credential does not have the form of an API key.";
         }
 
-        return _keysById.TryGetValue(id, out Credential? found) && !found.HasExpired
-            ? $"The secret of the API key '{id}' is wrong."
-            : "The API key is not in the key file, or has expired.";
+        if (!_keysById.TryGetValue(id, out Credential? found))
+        {
+            return "The API key is not in the key file.";
+        }
+
+        return ApiKey.Matches(secret, found.Hash)
+            ? $"The API key '{id}' of the principal '{found.Caller.Name}' has expired."
+            : $"The secret of the API key '{id}' is wrong.";
     }
 
     /// <summary>Returns the credential for the first of the certificate's names that is in the file, or null.</summary>

@@ -22,13 +22,15 @@ internal sealed class AuditEvents
 /// <param name="FencingToken">The lease's fencing token.</param>
 /// <param name="Ending">How the lease ended.</param>
 /// <param name="GrantedAt">The time of the grant, on the wall clock of the granting instance.</param>
+/// <param name="EndZxid">The transaction that ended the lease. Fencing tokens are zxids too, so it orders the end among the grants.</param>
 internal readonly record struct EndedLease(
     string Kind,
     string Name,
     string Owner,
     long FencingToken,
     LeaseEnding Ending,
-    DateTimeOffset GrantedAt
+    DateTimeOffset GrantedAt,
+    long EndZxid
 );
 
 /// <summary>How a lease ended.</summary>
@@ -37,6 +39,9 @@ internal enum LeaseEnding
     Released,
     Expired,
     Revoked,
+
+    /// <summary>The lease expired at its maximum hold time, which no renewal could have prevented.</summary>
+    MaxHold,
 }
 
 /// <summary>A message that has become a dead letter.</summary>

@@ -134,13 +134,32 @@ public sealed class TokenAuthenticationTests(KeyedService service)
         string secret = unknown.Text.Split('.')[1];
         using var stranger = new TokenIssuer("k9");
 
-        Assert.Equal("The API key is not in the key file, or has expired.", await ReasonForAsync(unknown.Header));
+        Assert.Equal("The API key is not in the key file.", await ReasonForAsync(unknown.Header));
         Assert.Equal($"The secret of the API key '{id}' is wrong.", await ReasonForAsync(("Authorization", $"Bearer {id}.{secret}")));
         Assert.Equal("The credential does not have the form of an API key.", await ReasonForAsync(("Authorization", $"Bearer {secret}")));
         Assert.Equal("The Authorization header has no bearer credential.", await ReasonForAsync(("Authorization", $"Basic {secret}")));
         Assert.Equal("The token is malformed.", await ReasonForAsync(("Authorization", "Bearer a.b.c")));
         Assert.Contains("key 'k9'", await ReasonForAsync(stranger.HeaderWith()), StringComparison.Ordinal);
         Assert.DoesNotContain(secret, service.Instance.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Log_names_the_principal_of_an_expired_key_or_token_but_not_of_a_forged_one()
+    {
+        TestKey expired = TestKey.New(DateTimeOffset.UnixEpoch);
+        string id = expired.Text.Split('.')[0];
+        service.Set("billing", [expired], "read *");
+        await service.AddAsync("loaded-with-billing", "read *");
+        const string claims = """{"sub":"billing","nbf":1,"exp":60}""";
+        using var stranger = new TokenIssuer();
+
+        Assert.Equal($"The API key '{id}' of the principal 'billing' has expired.", await ReasonForAsync(expired.Header));
+        Assert.Contains("'billing'", await ReasonForAsync(service.Issuer.HeaderWith(claims)), StringComparison.Ordinal);
+        Assert.DoesNotContain("billing", await ReasonForAsync(stranger.HeaderWith(claims)), StringComparison.Ordinal);
+        Assert.Equal(
+            $"The secret of the API key '{id}' is wrong.",
+            await ReasonForAsync(("Authorization", $"Bearer {id}.{TestKey.New().Text.Split('.')[1]}"))
+        );
     }
 
     [Fact]

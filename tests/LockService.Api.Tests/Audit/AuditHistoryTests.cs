@@ -99,6 +99,61 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
         Assert.Contains("A late acknowledgement was rejected, because the lease on the queue 'dying' had already ended", history);
     }
 
+    [Fact]
+    public async Task Transaction_logs_the_administrative_operations_of_the_branch_that_ran()
+    {
+        const string body = """
+            {"if":[{"config":"tx-condition","etag":null}],
+             "then":[{"increment":{"counter":"tx-routine"}},{"read":{"config":"tx-read"}},{"setCounter":{"counter":"tx-set","value":1}},
+                     {"putConfig":{"key":"tx-put","value":1,"comment":"new prices"}}],
+             "else":[{"setCounter":{"counter":"tx-skipped","value":1}},{"deleteConfig":{"key":"tx-skipped"}}]}
+            """;
+
+        (await Caller.PostAsync("/v1/transactions", body, ("X-Request-Id", "tx-1"))).Expect(200);
+
+        await HistoryAsync("tx-put", 1);
+        Assert.Equal(
+            [("tx-set", null), ("tx-put", "new prices")],
+            service
+                .Instance.AuditedRequests()
+                .Where(line => (string?)line["RequestId"] == "tx-1")
+                .Select(line => ((string?)Assert.Single(line["Resources"]!.AsArray()), (string?)line["Reason"]))
+        );
+    }
+
+    [Theory]
+    [InlineData("lock", "acquire", """{"ttlMs":600000}""")]
+    [InlineData("group", "join", """{"member":"a","ttlMs":600000}""")]
+    public async Task Release_and_late_release_in_a_transaction_are_logged(string kind, string acquire, string request)
+    {
+        Response grant = (await Caller.PostAsync($"/v1/{kind}s/tx-{kind}/{acquire}", request)).Expect(200);
+        string body = $$$"""{"then":[{"increment":{"counter":"tx-releases"}},{"release":{{{LeaseOf(grant)}}}}]}""";
+
+        (await Caller.PostAsync("/v1/transactions", body)).Expect(200);
+        (await Caller.PostAsync("/v1/transactions", body)).Expect(410);
+
+        Assert.Contains(
+            $"A late release was rejected, because the lease on the {kind} 'tx-{kind}' had already ended",
+            (await HistoryAsync($"tx-{kind}", 3)).Select(SentenceOf)
+        );
+    }
+
+    [Fact]
+    public async Task Late_acknowledgement_in_a_transaction_is_logged()
+    {
+        (await Caller.PostAsync("/v1/queues/tx-acks/enqueue", """{"body":1}""")).Expect(201);
+        Response leased = (await Caller.PostAsync("/v1/queues/tx-acks/dequeue", """{"leaseMs":600000,"waitMs":60000}""")).Expect(200);
+        string body = $$$"""{"then":[{"ack":{"queue":"tx-acks","leaseIds":["{{{leased.Json["messages"]![0]!["leaseId"]}}}"]}}]}""";
+
+        (await Caller.PostAsync("/v1/transactions", body)).Expect(200);
+        (await Caller.PostAsync("/v1/transactions", body)).Expect(410);
+
+        Assert.Equal(
+            "A late acknowledgement was rejected, because the lease on the queue 'tx-acks' had already ended",
+            SentenceOf(Assert.Single(await HistoryAsync("tx-acks", 1)))
+        );
+    }
+
     private static string LeaseOf(Response grant) => $$"""{"leaseId":"{{grant.Text("leaseId")}}"}""";
 
     private static long TokenOf(Response grant) => (long)grant.Json["fencingToken"]!;

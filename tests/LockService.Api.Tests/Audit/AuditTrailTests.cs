@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using LockService.Api.Audit;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -32,6 +33,7 @@ public sealed partial class AuditTrailTests
 
         trail.Add(AuditCategory.Read, refusal);
         output.GoOn();
+        await trail.DisposeAsync();
 
         await Eventually.TrueAsync("the dropped lines are reported", () =>
             output.Text.Contains("7 changes and 6 other requests were dropped", StringComparison.Ordinal)
@@ -63,6 +65,26 @@ public sealed partial class AuditTrailTests
     }
 
     [Fact]
+    public async Task Five_seconds_of_rejections_cause_one_warning_and_no_JSON_in_a_text_log()
+    {
+        using var output = new Output();
+        var clock = new FakeTimeProvider();
+        var log = new FakeLogger();
+        await using var trail = new AuditTrail(output.Write, new object(), clock, log);
+
+        for (int i = 0; i < 500; i++)
+        {
+            trail.TryCountRejection("noisy");
+            clock.Advance(TimeSpan.FromMilliseconds(10));
+        }
+
+        clock.Advance(AuditTrail.WarningDelay);
+
+        Assert.Contains("400 other requests were dropped", Assert.Single(log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
+        Assert.Empty(output.Text);
+    }
+
+    [Fact]
     public async Task Mass_expiry_is_rate_limited_and_the_rest_is_counted()
     {
         using var output = new Output();
@@ -75,8 +97,10 @@ public sealed partial class AuditTrailTests
         clock.Advance(AuditTrail.ExpiryWindow);
         Assert.True(trail.TryCountExpiry());
         await Eventually.TrueAsync("the omitted expiries are reported", () =>
-            output.Text.Contains("250 more leases expired", StringComparison.Ordinal)
-        );
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return output.Text.Contains("250 more leases expired", StringComparison.Ordinal);
+        });
     }
 
     [Fact]

@@ -25,7 +25,31 @@ public sealed class AuditEventsTests
             Assert.True(await other.Locks.ReleaseAsync("job", held.LeaseId));
 
             EndedLease lease = Assert.Single(ended);
-            Assert.Equal(new EndedLease("locks", "job", "stuck", held.FencingToken, LeaseEnding.Released, lease.GrantedAt), lease);
+            Assert.Equal(
+                new EndedLease("locks", "job", "stuck", held.FencingToken, LeaseEnding.Released, lease.GrantedAt, lease.EndZxid),
+                lease
+            );
             Assert.InRange((cluster.Clock.GetUtcNow() - lease.GrantedAt).TotalMinutes, 20, 20.1);
+        });
+
+    [Fact]
+    public Task End_at_the_maximum_hold_time_is_distinguished_from_an_earlier_expiry() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            Dictionary<string, LeaseEnding> endings = [];
+            instance.Get<AuditEvents>().LeaseEnded += lease => endings.Add(lease.Name, lease.Ending);
+            AcquireOptions limited = s_holder with { Ttl = TimeSpan.FromSeconds(10), MaxHold = TimeSpan.FromSeconds(15) };
+            await instance.Locks.AcquireAsync("crashed", limited, default);
+            await instance.Locks.AcquireAsync("long-ttl", limited with { Ttl = TimeSpan.FromHours(1) }, default);
+            LeaseGrant held = Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("renewed", limited, default)).Grant;
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(7));
+            Assert.NotNull(await instance.Locks.RenewAsync("renewed", held.LeaseId, null, default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal(LeaseEnding.Expired, endings["crashed"]);
+            Assert.Equal(LeaseEnding.MaxHold, endings["long-ttl"]);
+            Assert.Equal(LeaseEnding.MaxHold, endings["renewed"]);
         });
 }

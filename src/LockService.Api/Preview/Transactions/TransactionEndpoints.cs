@@ -1,4 +1,5 @@
 using LockService.Api.Access;
+using LockService.Api.Audit;
 using LockService.Api.Connections;
 using LockService.Api.Counters;
 using LockService.Api.OpenApi;
@@ -56,24 +57,48 @@ internal static class TransactionEndpoints
 
         string caller = CallerAddress.NameOf(context);
         string? traceparent = QueueTranslation.TraceparentOf(context);
+        TransactionOperation[] then = [.. command.Body.Then.Select(operation => operation.ToRecipe(caller, traceparent))];
+        TransactionOperation[] otherwise = [.. command.Body.Else.Select(operation => operation.ToRecipe(caller, traceparent))];
+
+        // If the outcome stays unknown, either branch may have been applied.
+        Audit(context, [.. command.Body.Then, .. command.Body.Else]);
         TransactionAnswer result = await transactions.RunAsync(
             [.. command.Body.If.Select(condition => condition.ToRecipe())],
-            [.. command.Body.Then.Select(operation => operation.ToRecipe(caller, traceparent))],
-            [.. command.Body.Else.Select(operation => operation.ToRecipe(caller, traceparent))],
+            then,
+            otherwise,
             command.Key,
             cancellationToken
         );
         if (result is TransactionAnswer.Rejected rejected)
         {
+            bool isInThen = then.ElementAtOrDefault(rejected.Index) == rejected.Operation;
+            Audit(context, [(isInThen ? command.Body.Then : command.Body.Else)[rejected.Index]]);
             return Reject(rejected);
         }
 
         var done = (TransactionAnswer.Done)result;
         IReadOnlyList<TransactionOperationRequest> operations = done.Succeeded ? command.Body.Then : command.Body.Else;
+        Audit(context, operations);
         return TypedResults.Ok(
             new TransactionReply(done.Succeeded, [.. operations.Zip(done.Results, (operation, outcome) => operation.ToReply(outcome))])
         );
     }
+
+    private static void Audit(HttpContext context, IEnumerable<TransactionOperationRequest> operations) =>
+        context.Features.Set(new AuditedOperations([.. operations.Select(ToAudited).OfType<AuditedOperation>()]));
+
+    private static AuditedOperation? ToAudited(TransactionOperationRequest operation) =>
+        operation switch
+        {
+            { Increment: { } increment } => new("increment", "counters", increment.Counter),
+            { SetCounter: { } set } => new("PUT", "counters", set.Counter),
+            { Enqueue: { } enqueue } => new("enqueue", "queues", enqueue.Queue),
+            { Ack: { } ack } => new("ack", "queues", ack.Queue),
+            { PutConfig: { } put } => new("PUT", "config", put.Key, put.Comment),
+            { DeleteConfig: { } delete } => new("DELETE", "config", delete.Key),
+            { Release: { } release } when LeasedResource.Of(release.LeaseId) is var (kind, name) => new("release", kind, name),
+            _ => null,
+        };
 
     /// <summary>Checks both branches, so that a rejection does not depend on the state that the conditions read.</summary>
     private static bool UsesConfiguration(TransactionRequest request) =>

@@ -31,7 +31,7 @@ internal sealed class BlockingHolders(
 {
     private const int MaxUnsaved = 10_000;
     private const int MaxStored = 100;
-    private const long StuckMs = 10 * 60_000;
+    private const long RankStepMs = 10 * 60_000;
 
     /// <summary>A holder that has kept no client out for this long is forgotten. A daily job returns sooner.</summary>
     private const long MemoryMs = 26 * 3_600_000;
@@ -171,9 +171,9 @@ internal sealed class BlockingHolders(
     {
         internal long BlockedMs => Period.LastMs - Period.FirstMs;
 
-        // Stuck holders rank highest, and the many brief leases of a busy service lowest. Between them the latest request wins, not the
+        // Long periods rank highest, and the many brief leases of a busy service lowest. Between them the latest request wins, not the
         // longest period: a new period has no length yet, and must be kept in order to grow.
-        internal (long, long, long) Rank => (BlockedMs / StuckMs, Math.Min(Period.LastMs - Holder.SinceMs, StuckMs), Period.LastMs);
+        internal (long, long, long) Rank => (BlockedMs / RankStepMs, Math.Min(Period.LastMs - Holder.SinceMs, RankStepMs), Period.LastMs);
     }
 }
 

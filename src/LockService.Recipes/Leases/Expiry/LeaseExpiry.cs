@@ -32,7 +32,10 @@ internal sealed class LeaseExpiry(Func<LeaseKind, ILeaseTerminator> terminatorOf
             return;
         }
 
-        var end = new LeaseEnd(lease.Node, LeaseEventType.Expired, node.Stat.Version);
+        var end = new LeaseEnd(lease.Node, LeaseEventType.Expired, node.Stat.Version)
+        {
+            IsAtMaxHold = LeaseRecord.Parse(node.Data) is { EndsAtMaxHold: true },
+        };
         await terminatorOf(lease.Resource.Kind).EndAsync(lease, end, pipelines.NewDeadline());
     }
 }

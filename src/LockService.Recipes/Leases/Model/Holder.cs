@@ -110,6 +110,9 @@ internal sealed record LeaseEnd(string Node, LeaseEventType? Reason = null, int 
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }
 
+    /// <summary>Whether the lease expired at its maximum hold time. Only for the audit log.</summary>
+    internal bool IsAtMaxHold { get; init; }
+
     /// <summary>
     /// Set after a version conflict on the lease's znode: a renewal has won the race, so the next attempt keeps the lease.
     /// </summary>

@@ -79,6 +79,10 @@ internal sealed record LeaseRecord : StoredRecord
     [JsonIgnore]
     internal TimeSpan Age => TimeSpan.FromMilliseconds(HeldMs);
 
+    /// <summary>Whether this version lasts until the maximum hold time.</summary>
+    [JsonIgnore]
+    internal bool EndsAtMaxHold => MaxHoldMs > 0 && Age + Lease >= TimeSpan.FromMilliseconds(MaxHoldMs);
+
     internal byte[] ToBytes() => StoredJson.Serialize(this, LeaseRecordJson.Default.LeaseRecord);
 
     /// <summary>Parses a znode's data. Returns null if it is not a lease record.</summary>

@@ -124,7 +124,7 @@ internal sealed class LeaseNodes(
             if (!holder.IsDelay)
             {
                 metrics.Ended(path, end, held);
-                audit.Report(Describe(LeaseResource.At(path), holder, end));
+                audit.Report(Describe(LeaseResource.At(path), holder, end, written.Zxid));
             }
         }
 
@@ -168,11 +168,11 @@ internal sealed class LeaseNodes(
         }
     }
 
-    private static EndedLease Describe(LeaseResource resource, Holder holder, LeaseEnd end)
+    private static EndedLease Describe(LeaseResource resource, Holder holder, LeaseEnd end, long zxid)
     {
         LeaseEnding ending = end.Reason switch
         {
-            LeaseEventType.Expired => LeaseEnding.Expired,
+            LeaseEventType.Expired => end.IsAtMaxHold ? LeaseEnding.MaxHold : LeaseEnding.Expired,
             LeaseEventType.Revoked => LeaseEnding.Revoked,
             _ => LeaseEnding.Released,
         };
@@ -182,7 +182,8 @@ internal sealed class LeaseNodes(
             holder.Owner,
             holder.Token,
             ending,
-            DateTimeOffset.FromUnixTimeMilliseconds(holder.SinceMs)
+            DateTimeOffset.FromUnixTimeMilliseconds(holder.SinceMs),
+            zxid
         );
     }
 

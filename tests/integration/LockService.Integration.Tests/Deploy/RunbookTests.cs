@@ -1,0 +1,32 @@
+using System.Text.Json.Nodes;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Integration.Tests.Deploy;
+
+/// <summary>Runs the runbook's search on the logs of two instances.</summary>
+public sealed class RunbookTests
+{
+    private const int Grants = 30;
+
+    [Fact]
+    public async Task Search_lists_every_release_before_the_next_grant()
+    {
+        await using InstancePair pair = await InstancePair.StartAsync();
+        await Task.WhenAll(TakeTurnsAsync(pair, 0), TakeTurnsAsync(pair, 1));
+        await Eventually.TrueAsync("all grants and releases are logged", () =>
+            pair.Instances.All(instance => instance.AuditTail().Count >= 2 * Grants)
+        );
+
+        await Shell.RunAsync("handovers.sh", [.. pair.Instances.Select(instance => string.Join('\n', instance.AuditTail()))]);
+    }
+
+    private static async Task TakeTurnsAsync(InstancePair pair, int instance)
+    {
+        for (int i = 0; i < Grants; i++)
+        {
+            JsonNode? lease = await pair.PostAsync(instance, "locks/nightly-report/acquire", new { ttlMs = 600_000, waitMs = 60_000 });
+            await pair.PostAsync(instance, "locks/nightly-report/release", new { leaseId = (string)lease!["leaseId"]! });
+        }
+    }
+}
