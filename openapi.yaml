@@ -642,7 +642,7 @@ paths:
                     - import-2
                     - billing-7
                 truncated: false
-                stuck:
+                blocking:
                   - kind: locks
                     name: export
                     owner: cron-1
@@ -4502,6 +4502,31 @@ components:
               const: authentication-unavailable
               type: string
       description: The token cannot be verified now.
+    BlockingHolderReply:
+      required:
+        - blockingMs
+        - kind
+        - name
+        - owner
+      type: object
+      properties:
+        kind:
+          minLength: 1
+          type: string
+          description: 'The kind of resource: `locks`, `semaphores` or `once`.'
+        name:
+          minLength: 1
+          type: string
+          description: The resource's name.
+        owner:
+          minLength: 1
+          type: string
+          description: 'The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore.'
+        blockingMs:
+          type: integer
+          description: 'The milliseconds from the first request that waited for this holder or was rejected, to the latest.'
+          format: int64
+      description: 'A holder that has kept other clients out, however briefly each of them waited.'
     CampaignRequest:
       required:
         - candidate
@@ -6696,7 +6721,7 @@ components:
           $ref: '#/components/schemas/QueueSettingsReply'
         stalledMs:
           type: integer
-          description: 'For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10 minutes, and while the queue is paused.'
+          description: 'For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 2 minutes, and while the queue is paused. A message that was released with a delay is not due until that delay ends.'
           format: int64
       description: The message counts and settings of a queue.
     QueueSettingsReply:
@@ -7312,31 +7337,6 @@ components:
               const: store-unavailable
               type: string
       description: The store is not available.
-    StuckHolderReply:
-      required:
-        - blockingMs
-        - kind
-        - name
-        - owner
-      type: object
-      properties:
-        kind:
-          minLength: 1
-          type: string
-          description: 'The kind of resource: `locks`, `semaphores` or `once`.'
-        name:
-          minLength: 1
-          type: string
-          description: The resource's name.
-        owner:
-          minLength: 1
-          type: string
-          description: 'The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore.'
-        blockingMs:
-          type: integer
-          description: 'The milliseconds from the first request that waited for this holder or was rejected, to the latest.'
-          format: int64
-      description: 'A holder that has kept other clients out for a long time, however briefly each of them waited.'
     TakeRateLimitReply:
       required:
         - allowed
@@ -7724,9 +7724,9 @@ components:
       description: A client that is waiting for a lock.
     WaitsReply:
       required:
+        - blocking
         - deadlocks
         - items
-        - stuck
         - truncated
       type: object
       properties:
@@ -7746,12 +7746,12 @@ components:
         truncated:
           type: boolean
           description: Whether the graph was too large to return in full.
-        stuck:
+        blocking:
           type: array
           items:
-            description: 'A holder that has kept other clients out for a long time, however briefly each of them waited.'
-            $ref: '#/components/schemas/StuckHolderReply'
-          description: 'The holders that have kept other clients out for more than 10 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed.'
+            description: 'A holder that has kept other clients out, however briefly each of them waited.'
+            $ref: '#/components/schemas/BlockingHolderReply'
+          description: 'The holders that have kept other clients out for more than 2 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed.'
       description: 'The wait-for graph of the locks, and the deadlocks in it.'
     WrongKindProblem:
       allOf:

@@ -5,6 +5,8 @@
 # No alert may begin after its cause is over. A rate stays high for its whole window, so it would outlast a "for" delay. A rule on a counter
 # therefore requires that the fault occurred between the last two scrapes ("irate"), and that the series still exists. For a fault that
 # comes and goes, "offset" takes the place of "for", and "keep_firing_for" bridges the gaps.
+#
+# The thresholds that depend on your applications are followed by a comment with their name in the chart's prometheusRule.thresholds.
 groups:
   - name: lockservice
     interval: 15s
@@ -70,26 +72,45 @@ groups:
           summary: "The p99 latency of ZooKeeper requests from {{ $labels.instance }} is {{ $value | humanizeDuration }}."
           runbook_url: docs/operations/troubleshooting.md#zookeeperslow
 
+      # The excluded codes are ordinary results: a resource is busy, a bound or a condition holds, or something does not exist.
+      - alert: RequestsRejected
+        expr: |-
+          60 * sum by (job, namespace, error_type) (rate(http_server_request_duration_seconds_count{job="lockservice",
+            http_response_status_code=~"4..", error_type!="",
+            error_type!~"lock-held|no-permits|not-elected|not-loaded|in-use|message-leased|idempotency-in-progress",
+            error_type!~"counter-out-of-range|rate-limited|too-few-members|precondition-failed",
+            error_type!~"not-found|message-not-found"}[5m]))
+          > 0.5 # rejectionsPerMinute
+          and 60 * sum by (job, namespace, error_type) (rate(http_server_request_duration_seconds_count{job="lockservice"}[5m] offset 5m))
+          > 0.5 # rejectionsPerMinute
+          and sum by (job, namespace, error_type) (irate(http_server_request_duration_seconds_count{job="lockservice"}[3m])
+          and http_server_request_duration_seconds_count{job="lockservice"}) > 0
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | printf `%.1f` }} requests a minute are rejected with {{ $labels.error_type }}."
+          runbook_url: docs/operations/troubleshooting.md#requestsrejected
+
       - alert: LeasesExpire
-        expr: >-
+        expr: |-
           sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[10m]))
-          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m])) > 0.1
+          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m])) > 0.1 # expiredLeaseShare
           and sum by (job, namespace, kind) (irate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[3m])
           and lockservice_leases_ended_total{job="lockservice", reason="expired"}) > 0
           and sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice", reason="expired"}[10m] offset 10m))
-          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m] offset 10m)) > 0.1
+          / sum by (job, namespace, kind) (rate(lockservice_leases_ended_total{job="lockservice"}[10m] offset 10m)) > 0.1 # expiredLeaseShare
         keep_firing_for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the leases on {{ $labels.kind }} expire instead of being released."
           runbook_url: docs/operations/troubleshooting.md#leasesexpire
 
-      # The gauges of the next three rules are updated once a minute, so a "for" delay could end on an outdated value. They are absent
+      # The gauges of the next four rules are updated once a minute, so a "for" delay could end on an outdated value. They are absent
       # while an instance restarts.
       - alert: LockStuck
-        expr: >-
+        expr: |-
           max by (job, namespace, kind, name) (lockservice_leases_blocking_seconds{job="lockservice"})
-          > 600
+          > 3600 # lockStuckSeconds
         keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
@@ -98,9 +119,9 @@ groups:
 
       # The gauge is absent during a long outage. The second condition gives the consumers time to return after it.
       - alert: QueueStalled
-        expr: >-
+        expr: |-
           max by (job, namespace, name) (lockservice_queues_stalled_seconds{job="lockservice"})
-          > 600
+          > 600 # queueStalledSeconds
           and max by (job, namespace, name) (lockservice_queues_stalled_seconds{job="lockservice"} offset 2m)
         keep_firing_for: 2m
         labels: { severity: warning }
@@ -108,8 +129,21 @@ groups:
           summary: "A queue has had work but no acknowledgement for {{ $value | humanizeDuration }}. The console's overview shows which."
           runbook_url: docs/operations/troubleshooting.md#queuestalled
 
+      # With the default settings, the pauses between a message's retries add up to at most 39 minutes.
+      - alert: QueueBehind
+        expr: |-
+          max by (job, namespace, name) (lockservice_queues_oldest_seconds{job="lockservice"})
+          > 3600 # queueBehindSeconds
+        keep_firing_for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The oldest message of a queue is {{ $value | humanizeDuration }} old. The console's overview shows which."
+          runbook_url: docs/operations/troubleshooting.md#queuebehind
+
       - alert: DeadLetters
-        expr: sum by (job, namespace) (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"})) > 0
+        expr: |-
+          sum by (job, namespace) (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"}))
+          > 0 # deadLetters
         keep_firing_for: 2m
         labels: { severity: info }
         annotations:

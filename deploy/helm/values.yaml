@@ -59,6 +59,14 @@ prometheusRule:
   labels: {}
   # The URL at which you publish docs/operations/troubleshooting.md. Each alert links to its section.
   runbookUrl: docs/operations/troubleshooting.md
+  # The alerts about your applications fire above these values. See docs/operations/monitoring.md#thresholds.
+  thresholds:
+    lockStuckSeconds: 3600
+    queueBehindSeconds: 3600
+    queueStalledSeconds: 600
+    deadLetters: 0
+    expiredLeaseShare: 0.1
+    rejectionsPerMinute: 0.5
 
 # A three-server ensemble, which needs three nodes. It is not deployed if settings.ZooKeeper points to your own ensemble.
 zookeeper:

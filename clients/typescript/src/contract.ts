@@ -1539,6 +1539,20 @@ export interface components {
             /** @constant */
             code: "authentication-unavailable";
         };
+        /** @description A holder that has kept other clients out, however briefly each of them waited. */
+        BlockingHolderReply: {
+            /** @description The kind of resource: `locks`, `semaphores` or `once`. */
+            kind: string;
+            /** @description The resource's name. */
+            name: string;
+            /** @description The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore. */
+            owner: string;
+            /**
+             * Format: int64
+             * @description The milliseconds from the first request that waited for this holder or was rejected, to the latest.
+             */
+            blockingMs: number;
+        };
         /** @description A request to become the leader of an election. */
         CampaignRequest: {
             /** @description The candidate's name. Names are not deduplicated: two campaigns with the same name are two candidates. */
@@ -2826,7 +2840,7 @@ export interface components {
             settings: components["schemas"]["QueueSettingsReply"];
             /**
              * Format: int64
-             * @description For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10 minutes, and while the queue is paused.
+             * @description For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 2 minutes, and while the queue is paused. A message that was released with a delay is not due until that delay ends.
              */
             stalledMs?: number;
         };
@@ -3176,20 +3190,6 @@ export interface components {
             /** @constant */
             code: "store-unavailable";
         };
-        /** @description A holder that has kept other clients out for a long time, however briefly each of them waited. */
-        StuckHolderReply: {
-            /** @description The kind of resource: `locks`, `semaphores` or `once`. */
-            kind: string;
-            /** @description The resource's name. */
-            name: string;
-            /** @description The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore. */
-            owner: string;
-            /**
-             * Format: int64
-             * @description The milliseconds from the first request that waited for this holder or was rejected, to the latest.
-             */
-            blockingMs: number;
-        };
         /** @description The result of a successful take from a rate limit. */
         TakeRateLimitReply: {
             /** @description The name of the limit. */
@@ -3398,8 +3398,8 @@ export interface components {
             deadlocks: string[][];
             /** @description Whether the graph was too large to return in full. */
             truncated: boolean;
-            /** @description The holders that have kept other clients out for more than 10 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed. */
-            stuck: components["schemas"]["StuckHolderReply"][];
+            /** @description The holders that have kept other clients out for more than 2 minutes, the longest first, and at most 100. A holder can take another minute to appear. Leaders of elections are never listed. */
+            blocking: components["schemas"]["BlockingHolderReply"][];
         };
         /** @description The stored data has an unknown format. */
         WrongKindProblem: components["schemas"]["Problem"] & {
@@ -4715,7 +4715,7 @@ export interface operations {
                      *         ]
                      *       ],
                      *       "truncated": false,
-                     *       "stuck": [
+                     *       "blocking": [
                      *         {
                      *           "kind": "locks",
                      *           "name": "export",

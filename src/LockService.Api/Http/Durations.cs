@@ -3,8 +3,11 @@ namespace LockService.Api.Http;
 /// <summary>Converts durations to and from the API's unit, whole milliseconds.</summary>
 internal static class Durations
 {
-    /// <summary>The time without progress after which a queue is stalled and a holder is stuck. The alerting rules use the same.</summary>
-    internal static readonly TimeSpan Stall = TimeSpan.FromMinutes(10);
+    /// <summary>
+    /// The shortest time without progress that is reported for a queue or a holder. Progress is recorded only once a minute, so a shorter
+    /// time means nothing. This is no verdict: the thresholds are in the operator's alerting rules.
+    /// </summary>
+    internal static readonly TimeSpan ShortestStall = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// Rounds down, because a client may add the result to its lease deadline, which must never be later than the real one.

@@ -70,10 +70,10 @@ internal static class LockEndpoints
     private static async Task<Ok<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {
         WaitGraph graph = await locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellationToken);
-        IEnumerable<BlockingHolder> stuck = (await locks.GetBlockingAsync(cancellationToken)).Where(holder =>
-            holder.Blocking > Durations.Stall && AccessCheck.Readable(context, holder.Kind)(holder.Name)
+        IEnumerable<BlockingHolder> blocking = (await locks.GetBlockingAsync(cancellationToken)).Where(holder =>
+            holder.Blocking > Durations.ShortestStall && AccessCheck.Readable(context, holder.Kind)(holder.Name)
         );
-        return TypedResults.Ok(graph.ToReply(stuck));
+        return TypedResults.Ok(graph.ToReply(blocking));
     }
 
     /// <summary>Acquire a lock</summary>

@@ -41,7 +41,7 @@ internal static class LockExamples
                 { "items": [{ "lock": "rates", "waiter": "billing-7", "blocker": "import-2", "holds": true, "waitingMs": 8100 },
                             { "lock": "report", "waiter": "import-2", "blocker": "billing-7", "holds": true, "waitingMs": 7300 }],
                   "deadlocks": [["billing-7", "import-2", "billing-7"]], "truncated": false,
-                  "stuck": [{ "kind": "locks", "name": "export", "owner": "cron-1", "blockingMs": 720000 }] }
+                  "blocking": [{ "kind": "locks", "name": "export", "owner": "cron-1", "blockingMs": 720000 }] }
                 """,
             ["verifyLock"] = """{ "valid": true }""",
             ["listenToLock"] = """

@@ -56,12 +56,19 @@ internal static class LockTranslation
             page.UnreadableReplies()
         );
 
-    internal static WaitsReply ToReply(this WaitGraph graph, IEnumerable<BlockingHolder> stuck) =>
+    internal static WaitsReply ToReply(this WaitGraph graph, IEnumerable<BlockingHolder> blocking) =>
         new(
             [.. graph.Waits.Select(wait => new WaitReply(wait.Lock, wait.Waiter, wait.Blocker, wait.Holds, wait.Waiting.ToMilliseconds()))],
             graph.Deadlocks,
             graph.IsTruncated,
-            [.. stuck.Select(holder => new StuckHolderReply(holder.Kind, holder.Name, holder.Owner, holder.Blocking.ToMilliseconds()))]
+            [
+                .. blocking.Select(holder => new BlockingHolderReply(
+                    holder.Kind,
+                    holder.Name,
+                    holder.Owner,
+                    holder.Blocking.ToMilliseconds()
+                )),
+            ]
         );
 
     internal static LockEventReply ToReply(this LeaseEvent change) =>

@@ -27,12 +27,9 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
     {
         HttpResponse response = httpContext.Response;
         httpContext.Features.Set(Kind);
-        if (Kind.Status >= StatusCodes.Status500InternalServerError || Kind == ProblemKind.Overloaded)
-        {
-            // ASP.NET Core sets error.type only for unhandled exceptions, and this service turns every exception into a problem.
-            httpContext.Features.Get<IHttpMetricsTagsFeature>()?.Tags.Add(new("error.type", Kind.Code));
-        }
 
+        // ASP.NET Core sets error.type only for unhandled exceptions. The alerts need the code to tell a full queue from a held lock.
+        httpContext.Features.Get<IHttpMetricsTagsFeature>()?.Tags.Add(new("error.type", Kind.Code));
         response.StatusCode = Kind.Status;
         response.ContentType = ContentType;
         if (RetryAfter is { } wait)

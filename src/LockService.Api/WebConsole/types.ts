@@ -164,15 +164,15 @@ export interface Series {
 export interface Metrics {
   /** The latest values; undefined while loading, and null if the user cannot read them. */
   series: Series[] | null | undefined;
-  /** The running totals of write requests at each poll, oldest first. */
-  writes: { at: number; count: number; failed: number; seconds: number }[];
+  /** Write requests per second at each poll, summed over `instances`, oldest first. */
+  writes: { instances: number; rate: number; failed: number }[];
 }
 
 /** The latest wait-for graph. */
 export interface Waits {
   waits: Api["WaitReply"][] | null | undefined;
   deadlocks: string[][];
-  stuck: Api["StuckHolderReply"][];
+  blocking: Api["BlockingHolderReply"][];
   deadlockedLocks: Set<string>;
   truncated: boolean;
   layouts?: Component[];

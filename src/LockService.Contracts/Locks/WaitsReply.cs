@@ -6,23 +6,23 @@ namespace LockService.Contracts.Locks;
 /// <param name="Items">The edges of the graph, sorted by lock name and queue position. At most about 10,000 are returned.</param>
 /// <param name="Deadlocks">The possible deadlocks. Each is a cycle of owners that starts and ends with the same owner.</param>
 /// <param name="Truncated">Whether the graph was too large to return in full.</param>
-/// <param name="Stuck">
-/// The holders that have kept other clients out for more than 10 minutes, the longest first, and at most 100. A holder can take another
+/// <param name="Blocking">
+/// The holders that have kept other clients out for more than 2 minutes, the longest first, and at most 100. A holder can take another
 /// minute to appear. Leaders of elections are never listed.
 /// </param>
 public sealed record WaitsReply(
     [property: Required] IReadOnlyList<WaitReply> Items,
     [property: Required] IReadOnlyList<IReadOnlyList<string>> Deadlocks,
     [property: Required] bool Truncated,
-    [property: Required] IReadOnlyList<StuckHolderReply> Stuck
+    [property: Required] IReadOnlyList<BlockingHolderReply> Blocking
 );
 
-/// <summary>A holder that has kept other clients out for a long time, however briefly each of them waited.</summary>
+/// <summary>A holder that has kept other clients out, however briefly each of them waited.</summary>
 /// <param name="Kind">The kind of resource: `locks`, `semaphores` or `once`.</param>
 /// <param name="Name">The resource's name.</param>
 /// <param name="Owner">The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore.</param>
 /// <param name="BlockingMs">The milliseconds from the first request that waited for this holder or was rejected, to the latest.</param>
-public sealed record StuckHolderReply(
+public sealed record BlockingHolderReply(
     [property: Required] string Kind,
     [property: Required] string Name,
     [property: Required] string Owner,

@@ -17,8 +17,8 @@ namespace LockService.Contracts.Queues;
 /// <param name="Paused">Whether delivery is paused.</param>
 /// <param name="Settings">The queue's settings.</param>
 /// <param name="StalledMs">
-/// For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 10
-/// minutes, and while the queue is paused.
+/// For how long the queue has had a due message but no acknowledgement, in milliseconds and accurate to about a minute. Omitted below 2
+/// minutes, and while the queue is paused. A message that was released with a delay is not due until that delay ends.
 /// </param>
 public sealed record QueueReply(
     [property: Required] string Name,

@@ -65,6 +65,14 @@ public sealed partial class MetricsTests(MeasuredService service)
     }
 
     [Fact]
+    public async Task Rejections_have_their_problem_code_as_error_type()
+    {
+        (await service.Caller.PostAsync("/v1/queues/measured/enqueue", "{}")).ExpectProblem(400, "invalid-request");
+
+        await WaitForRequestSeriesAsync(service.Caller, "error_type=\"invalid-request\"");
+    }
+
+    [Fact]
     public Task Runtime_instruments_ending_in_count_are_sent_to_the_collector() =>
         Eventually.TrueAsync("the metric has arrived", () => service.Receiver.Has("/v1/metrics", "dotnet.thread_pool.thread.count"));
 

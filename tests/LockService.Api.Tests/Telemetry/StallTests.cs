@@ -14,9 +14,9 @@ namespace LockService.Api.Tests.Telemetry;
 public sealed class StallTests(KeyedService service) : IClassFixture<KeyedService>
 {
     [Theory]
-    [InlineData(9, null)]
-    [InlineData(11, 660_000L)]
-    public void Queue_is_stalled_after_ten_minutes(int minutes, long? stalledMs)
+    [InlineData(1, null)]
+    [InlineData(3, 180_000L)]
+    public void Time_without_an_acknowledgement_is_reported_from_two_minutes(int minutes, long? stalledMs)
     {
         var queue = new QueueState("q", new QueueSettings()) { WithoutProgress = TimeSpan.FromMinutes(minutes) };
 
@@ -24,11 +24,11 @@ public sealed class StallTests(KeyedService service) : IClassFixture<KeyedServic
     }
 
     [Fact]
-    public async Task Holder_is_stuck_after_ten_minutes_and_is_shown_only_to_readers_of_its_lock()
+    public async Task Blocking_holder_is_reported_from_two_minutes_and_only_to_readers_of_its_lock()
     {
         Caller holder = await service.AddAsync("holder", "use locks/*");
         List<BlockedPeriod> periods = [];
-        foreach ((string name, int minutes) in new[] { ("open-brief", 9), ("open-long", 11), ("secret", 11) })
+        foreach ((string name, int minutes) in new[] { ("open-brief", 1), ("open-long", 3), ("secret", 3) })
         {
             Response grant = (await holder.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
             long now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
@@ -42,6 +42,6 @@ public sealed class StallTests(KeyedService service) : IClassFixture<KeyedServic
 
         Response waits = (await reader.GetAsync("/v1/waits")).Expect(200);
 
-        Assert.Equal("""[{"kind":"locks","name":"open-long","owner":"a","blockingMs":660000}]""", waits.Json["stuck"]!.ToJsonString());
+        Assert.Equal("""[{"kind":"locks","name":"open-long","owner":"a","blockingMs":180000}]""", waits.Json["blocking"]!.ToJsonString());
     }
 }

@@ -82,10 +82,39 @@ tests:
               summary: A queue has had work but no acknowledgement for 25m 0s. The console's overview shows which.
               runbook_url: docs/operations/troubleshooting.md#queuestalled
 
+  - name: a queue falls behind although it has acknowledgements, and a message's 16 deliveries take less than the threshold
+    interval: 1m
+    input_series:
+      - { series: 'lockservice_queues_oldest_seconds{job="lockservice", name="slow"}', values: 0+58x70 }
+      - { series: 'lockservice_queues_oldest_seconds{job="lockservice", name="retries"}', values: 0+60x47 0x22 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="QueueBehind"}', eval_time: 60m, exp_samples: [] }
+      - expr: count by (name) (count_over_time(ALERTS{alertname="QueueBehind", alertstate="firing"}[70m]))
+        eval_time: 70m
+        exp_samples: [{ labels: '{name="slow"}', value: 1 }]
+
+  - name: lasting rejections fire for each code, but ordinary results, a burst and rare rejections do not
+    interval: 1m
+    input_series:
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="409", error_type="queue-full"}', values: 0+30x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="401", error_type="unauthenticated"}', values: 0+1x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="409", error_type="lock-held"}', values: 0+600x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="409", error_type="counter-out-of-range"}', values: 0+600x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="429", error_type="rate-limited"}', values: 0+600x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="404", error_type="not-found"}', values: 0+600x30 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="429", error_type="overloaded"}', values: 0x10 500+500x2 1500x5 1501x10 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="410", error_type="lease-lost"}', values: 0x4 1x4 2x4 3x4 4x4 5x5 }
+    promql_expr_test:
+      - expr: count by (error_type) (count_over_time(ALERTS{alertname="RequestsRejected", alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{error_type="queue-full"}', value: 1 }
+          - { labels: '{error_type="unauthenticated"}', value: 1 }
+
   - name: a holder keeps others out, also while the instance restarts, and then releases
     interval: 1m
     input_series:
-      - { series: 'lockservice_leases_blocking_seconds{job="lockservice", kind="locks"}', values: 0+60x14 stale 960+60x4 0x20 }
+      - { series: 'lockservice_leases_blocking_seconds{job="lockservice", kind="locks"}', values: 3000+60x14 stale 3960+60x4 0x20 }
     promql_expr_test:
       - { expr: 'ALERTS{alertname="LockStuck"}', eval_time: 10m, exp_samples: [] }
       - expr: sum by (kind) (count_over_time(ALERTS{alertname="LockStuck", alertstate="firing"}[20m]))
@@ -221,7 +250,9 @@ tests:
       - { series: 'lockservice_waiters_limit{job="staging"}', values: 10x40 }
       - { series: 'lockservice_leases_ended_total{job="staging", reason="expired"}', values: 0+1x40 }
       - { series: 'lockservice_queues_stalled_seconds{job="staging"}', values: 900x40 }
-      - { series: 'lockservice_leases_blocking_seconds{job="staging"}', values: 900x40 }
+      - { series: 'lockservice_leases_blocking_seconds{job="staging"}', values: 9000x40 }
+      - { series: 'lockservice_queues_oldest_seconds{job="staging"}', values: 9000x40 }
+      - { series: 'http_server_request_duration_seconds_count{job="staging", http_response_status_code="401", error_type="unauthenticated"}', values: 0+60x40 }
       - { series: 'lockservice_zookeeper_server_state{job="staging", state="unreachable"}', values: 1x40 }
       - { series: 'lockservice_queues_dead{job="staging"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="staging"}', values: 9x40 }

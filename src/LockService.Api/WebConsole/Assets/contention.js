@@ -1,4 +1,4 @@
-// The overview's check of stuck holders, deadlocks and waits. Elections are left out, because a standby is meant to wait for days.
+// The overview's list of long waits and deadlocks. Elections are left out, because a standby is meant to wait for days.
 
 import { pathOf, read } from "./api.js";
 import { h } from "./dom.js";
@@ -6,17 +6,16 @@ import { counted, duration, roughly, since } from "./format.js";
 import { chip, empty, link, loading, panel, truncated } from "./parts.js";
 import { watchWaits } from "./waits.js";
 
-/** @import { Api, Check, FirstPage } from "../types.js" */
+/** @import { Api, Child, FirstPage } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 const maxShown = 4;
 
-/** @typedef {{ kind: string, state: Api["LockReply"] | Api["SemaphoreReply"] }} Contended */
+/** @typedef {{ kind: string, name: string, blockedMs: number, detail: Child }} Contended */
 
 /**
  * @param {Page} page
  * @param {FirstPage<Api["SemaphoreReply"]>} semaphores
- * @returns {Check}
  */
 export function contention(page, semaphores) {
   /** @type {Api["LockReply"][] | undefined} */
@@ -29,74 +28,69 @@ export function contention(page, semaphores) {
     locks = /** @type {Api["LockReply"][]} */ (states.filter(Boolean));
   });
 
-  /** @returns {Contended[]} */
-  const longest = () =>
-    [
-      ...(locks ?? []).map((state) => ({ kind: "locks", state })),
-      ...(semaphores.items ?? []).map((state) => ({ kind: "semaphores", state })),
-    ]
-      .filter(({ state }) => state.waiters.length > 0)
-      .sort((a, b) => waitOf(b) - waitOf(a))
-      .slice(0, maxShown);
+  return () => {
+    if (!locks) return panel("Longest waits", loading());
 
-  return {
-    subject: "waits",
-    problems() {
-      if (seen.waits === null) return null;
-      if (!locks || semaphores.items === undefined) return undefined;
-      return [
-        ...(seen.deadlocks.length > 0
-          ? [
-              [
-                h("a", { href: "#/waits" }, counted(seen.deadlocks.length, "possible deadlock")),
-                ", involving ",
-                truncated(seen.deadlocks[0][0]),
-                " and ",
-                truncated(seen.deadlocks[0][1]),
-                ".",
-              ],
-            ]
-          : []),
-        ...seen.stuck.slice(0, maxShown).map(describeStuck),
-      ];
-    },
-    render() {
-      if (!locks) return panel("Longest waits", loading());
-      const entries = longest();
-      return panel(
-        "Longest waits",
-        entries.length === 0 ? empty("No client is waiting for a lock or a semaphore.") : h("ol", { class: "entries" }, entries.map(row)),
-      );
-    },
+    // Clients that give up leave no waiter behind, so a resource can be in either list, or in both.
+    const found = [...waitedFor("locks", locks), ...waitedFor("semaphores", semaphores.items ?? []), ...seen.blocking.map(blockedBy)];
+    const entries = [...Map.groupBy(found, keyOf).values()]
+      .map((same) => ({ ...same[0], blockedMs: Math.max(...same.map((entry) => entry.blockedMs)) }))
+      .sort((a, b) => b.blockedMs - a.blockedMs)
+      .slice(0, maxShown);
+    return panel(
+      "Longest waits",
+      seen.deadlocks.length > 0 && describeDeadlocks(seen.deadlocks),
+      entries.length === 0 ? empty("No client is waiting for a lock or a semaphore.") : h("ol", { class: "entries" }, entries.map(row)),
+    );
   };
 }
 
-/** @param {Api["StuckHolderReply"]} stuck */
-const describeStuck = ({ kind, name, owner, blockingMs }) => [
-  kind === "once" ? ["The once value ", truncated(name)] : [`The ${kind.slice(0, -1)} `, link(kind, name)],
-  " is stuck: ",
-  truncated(owner),
-  ` has kept other clients out for ${roughly(blockingMs)}.`,
-];
-
-/** @param {Contended} entry */
-const waitOf = ({ state }) => Math.max(...state.waiters.map((waiter) => waiter.waitingMs));
-
-/** @param {Contended} entry */
-function row(entry) {
-  const { kind, state } = entry;
-  const [holder, ...others] = state.holders;
-  return h(
-    "li",
-    { key: `${kind} ${state.name}` },
-    link(kind, state.name),
-    chip(`waiting ${roughly(waitOf(entry))}`, "waits"),
-    h(
-      "span",
-      { class: "about" },
-      holder ? ["Held by ", truncated(holder.owner), ` for ${duration(since(holder.acquiredAt))}`] : "No holder",
-      others.length > 0 && `, and by ${counted(others.length, "other")}`,
-      `; ${counted(state.queueLength, "waiter")}`,
-    ),
+/** @param {string[][]} deadlocks */
+const describeDeadlocks = (deadlocks) =>
+  h(
+    "p",
+    null,
+    h("a", { href: "#/waits" }, chip(counted(deadlocks.length, "possible deadlock"), "bad")),
+    " involving ",
+    truncated(deadlocks[0][0]),
+    " and ",
+    truncated(deadlocks[0][1]),
   );
-}
+
+/**
+ * @param {string} kind
+ * @param {(Api["LockReply"] | Api["SemaphoreReply"])[]} states
+ * @returns {Contended[]}
+ */
+const waitedFor = (kind, states) =>
+  states
+    .filter(({ waiters }) => waiters.length > 0)
+    .map(({ name, waiters, queueLength, holders: [holder, ...others] }) => ({
+      kind,
+      name,
+      blockedMs: Math.max(...waiters.map((waiter) => waiter.waitingMs)),
+      detail: [
+        holder ? ["Held by ", truncated(holder.owner), ` for ${duration(since(holder.acquiredAt))}`] : "No holder",
+        others.length > 0 && `, and by ${counted(others.length, "other")}`,
+        `; ${counted(queueLength, "waiter")}`,
+      ],
+    }));
+
+/**
+ * @param {Api["BlockingHolderReply"]} holder
+ * @returns {Contended}
+ */
+const blockedBy = ({ kind, name, owner, blockingMs }) => ({ kind, name, blockedMs: blockingMs, detail: ["Held by ", truncated(owner)] });
+
+/** @param {Contended} entry */
+const keyOf = ({ kind, name }) => `${kind} ${name}`;
+
+/** @param {Contended} entry */
+const row = (entry) =>
+  h(
+    "li",
+    { key: keyOf(entry) },
+    entry.kind === "once" ? h("span", null, "The once value ", truncated(entry.name)) : link(entry.kind, entry.name),
+    chip(`blocked ${roughly(entry.blockedMs)}`, "waits"),
+    h("span", { class: "about" }, entry.detail),
+  );

@@ -21,6 +21,7 @@ export function health(page) {
   /** @type {Api["StatusReply"] | "unreachable" | "forbidden" | undefined} */
   let status;
   page.poll(5000, async () => {
+    if (status === "forbidden") return;
     try {
       // Not `read`, which pauses until the instance is ready again. The status matters most while it is not.
       status = /** @type {Api["StatusReply"]} */ ((await request("GET", "status", { signal: page.signal })).body);

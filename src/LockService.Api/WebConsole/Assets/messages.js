@@ -34,7 +34,7 @@ export function messages(name, page) {
   page.poll(3000, load);
 
   return (queue) => {
-    if (!state) choose(queue.deadLettered > 0 ? "dead" : "ready");
+    if (!state) choose(firstStateOf(queue));
     return panel(
       "Messages",
       h(
@@ -105,6 +105,13 @@ export function messages(name, page) {
     if (requested === state) items = list?.items ?? [];
   }
 }
+
+/**
+ * The tab to open: the first that has messages.
+ * @param {Api["QueueReply"]} queue
+ */
+const firstStateOf = ({ deadLettered, ready, delayed, leased }) =>
+  Object.entries({ dead: deadLettered, ready, delayed, leased }).find(([, size]) => size > 0)?.[0] ?? "ready";
 
 /**
  * The most recent nack reason. Only the beginning and the end of a stack trace fit into the list.

@@ -1,4 +1,5 @@
-// The start page. It first says whether anything is wrong, and then shows the figures behind that verdict.
+// The start page. It gives a verdict only on the service. About applications it shows facts, because it cannot know how long a job
+// should take.
 
 import { isProblem, read } from "./api.js";
 import { backlogs } from "./backlogs.js";
@@ -23,18 +24,13 @@ export function overview(page) {
   const semaphores = /** @type {FirstPage<Api["SemaphoreReply"]>} */ (firstPage("semaphores", page));
   const totals = { Locks: firstPage("locks", page), Counters: firstPage("counters", page), Queues: queues };
   const status = health(page);
-  const others = [contention(page, semaphores), backlogs(queues), limits(metrics)];
+  const usage = limits(metrics);
+  const waits = contention(page, semaphores);
 
   return () => [
     heading("Overview"),
-    verdict([status, ...others]),
-    h(
-      "div",
-      { class: "pair even" },
-      status.render(),
-      traffic(metrics),
-      others.map((check) => check.render()),
-    ),
+    verdict([status, usage]),
+    h("div", { class: "pair even" }, backlogs(queues), waits(), status.render(), traffic(metrics), usage.render()),
     h(
       "div",
       { class: "totals" },
@@ -52,7 +48,7 @@ function verdict(checks) {
     return h(
       "section",
       { class: "verdict bad" },
-      h("h2", null, counted(problems.length, "problem")),
+      h("h2", null, `The service has ${counted(problems.length, "problem")}`),
       h(
         "ul",
         null,
@@ -62,8 +58,9 @@ function verdict(checks) {
     );
   }
 
-  const isLoading = checks.some((check) => check.problems() === undefined);
-  return h("section", { class: `verdict ${isLoading ? "" : "good"}` }, h("h2", null, isLoading ? "Checking…" : "No problems found"), note);
+  if (checks.some((check) => check.problems() === undefined)) return h("section", { class: "verdict" }, h("h2", null, "Checking…"));
+  if (unchecked.includes("health")) return h("section", { class: "verdict" }, h("h2", null, "The service's health is unknown"), note);
+  return h("section", { class: "verdict good" }, h("h2", null, "The service is healthy"), note);
 }
 
 /**

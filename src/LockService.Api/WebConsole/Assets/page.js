@@ -1,6 +1,6 @@
 // The lifetime of an open view: rendering, polling, error display and cancellation.
 
-import { messageOf, ProblemError } from "./api.js";
+import { isProblem, messageOf, ProblemError } from "./api.js";
 import { whenVisible } from "./connection.js";
 import { byId, h, show } from "./dom.js";
 
@@ -15,8 +15,8 @@ export class Page {
   #frame = 0;
 
   /**
-   * Error messages by the task that failed.
-   * @type {Map<unknown, string>}
+   * Errors by the task that failed.
+   * @type {Map<unknown, unknown>}
    */
   #problems = new Map();
 
@@ -57,12 +57,13 @@ export class Page {
   }
 
   /**
-   * Runs a task now and then at an interval, pausing while the tab is hidden.
+   * Runs a task now and then at an interval, pausing while the tab is hidden. A 403 ends the polling, which would otherwise fire the
+   * alert on rejected requests.
    * @param {number} interval
    * @param {() => unknown} work
    */
   async poll(interval, work) {
-    while (await this.run(work)) {
+    while ((await this.run(work)) && !isProblem(this.#problems.get(work), 403)) {
       await new Promise((resolve) => setTimeout(resolve, interval));
       await whenVisible();
     }
@@ -79,7 +80,7 @@ export class Page {
       this.#problems.delete(name);
     } catch (e) {
       if (this.signal.aborted) return false;
-      this.#problems.set(name, messageOf(e));
+      this.#problems.set(name, e);
       if (!(e instanceof ProblemError)) console.error(e);
     }
 
@@ -92,7 +93,7 @@ export class Page {
     if (this.signal.aborted) return;
     show(
       root,
-      [...new Set(this.#problems.values())].map((problem) => h("p", { class: "problem", role: "alert" }, problem)),
+      [...new Set([...this.#problems.values()].map(messageOf))].map((problem) => h("p", { class: "problem", role: "alert" }, problem)),
       this.#render?.(),
     );
   }

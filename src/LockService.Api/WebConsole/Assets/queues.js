@@ -3,7 +3,7 @@
 import { pathOf } from "./api.js";
 import { change, reason } from "./change.js";
 import { h } from "./dom.js";
-import { about, count, counted, duration } from "./format.js";
+import { about, count, counted, duration, roughly } from "./format.js";
 import { messages } from "./messages.js";
 import { chip, facts, meter, panel } from "./parts.js";
 
@@ -59,7 +59,7 @@ export const queues = {
   status: (queue) => {
     /** @type {Label[]} */
     const labels = queue.paused ? [["paused", "bad"]] : [];
-    if (queue.stalledMs) labels.push(["stalled", "bad"]);
+    if (queue.stalledMs) labels.push([`no ack for ${roughly(queue.stalledMs)}`]);
     labels.push([`${count(queue.ready)} ready`]);
     if (queue.deadLettered > 0) labels.push([counted(queue.deadLettered, "dead letter"), "bad"]);
     return labels;

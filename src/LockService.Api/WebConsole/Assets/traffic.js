@@ -1,31 +1,18 @@
-// The rate, latency and errors of this instance's write requests.
+// The rate and errors of write requests, at the instances that the console's polls reach.
 
 import { h } from "./dom.js";
-import { about, duration } from "./format.js";
+import { about, counted } from "./format.js";
 import { facts, panel } from "./parts.js";
 
 /** @import { Metrics } from "../types.js" */
 
 /** @param {Metrics} metrics */
-export function traffic({ series, writes }) {
+export function traffic({ series, writes: samples }) {
   if (!series) return null;
-  const samples = writes.slice(1).flatMap((now, i) => {
-    const last = writes[i];
-    const seconds = (now.at - last.at) / 1000;
-    const requests = now.count - last.count;
-
-    // The totals fall when the instance restarts.
-    if (requests < 0) return [];
-    return {
-      rate: requests / seconds,
-      failed: (now.failed - last.failed) / seconds,
-      mean: (1000 * (now.seconds - last.seconds)) / Math.max(1, requests),
-    };
-  });
   const newest = samples.at(-1);
   const peak = Math.max(0, ...samples.map((sample) => sample.rate));
   return panel(
-    "Write requests at this instance",
+    newest ? `Write requests at ${counted(newest.instances, "instance")}` : "Write requests",
     h("p", { class: "figure" }, newest ? about(newest.rate) : "–", h("small", null, " req/s")),
     h(
       "div",
@@ -41,7 +28,6 @@ export function traffic({ series, writes }) {
     ),
     newest &&
       facts({
-        "Mean latency": newest.rate > 0 ? duration(newest.mean) : "–",
         "5xx errors": `${about(newest.failed)} req/s`,
         Peak: `${about(peak)} req/s`,
       }),

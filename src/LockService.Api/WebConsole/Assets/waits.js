@@ -30,7 +30,7 @@ export function watchWaits(page, onRead) {
   const seen = {
     waits: undefined,
     deadlocks: [],
-    stuck: [],
+    blocking: [],
     deadlockedLocks: new Set(),
     truncated: false,
     readAt: 0,
@@ -44,7 +44,7 @@ export function watchWaits(page, onRead) {
     seen.next = performance.now() + Math.min(share * (performance.now() - begun), longestPause);
     seen.waits = response?.items ?? null;
     seen.deadlocks = response?.deadlocks ?? [];
-    seen.stuck = response?.stuck ?? [];
+    seen.blocking = response?.blocking ?? [];
     seen.truncated = response?.truncated ?? false;
     seen.readAt = performance.now();
     seen.deadlockedLocks = new Set(seen.deadlocks.flatMap((deadlock) => stepsOf(deadlock, seen)).map((step) => step.lock));

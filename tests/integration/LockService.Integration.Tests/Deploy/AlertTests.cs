@@ -61,6 +61,8 @@ public sealed class AlertTests : IAsyncLifetime
         await FiresAsync("ZooKeeperSlow", () => PostAsync("counters/slow/increment", new { }));
         _network.Heal();
 
+        await CauseAsync("RequestsRejected", () => TenTimesAsync(() => PostAsync("queues/jobs/enqueue", new { })));
+
         // The other faults need more than one principal's share.
         await CauseAsync("IdempotencyShareFillsUp", WriteRecordsAsync);
         await SetShareAsync(100);
@@ -101,7 +103,9 @@ public sealed class AlertTests : IAsyncLifetime
         await FiresAsync("LockStuck", WaitForLockAsync);
 
         await QuietAsync("QueueStalled");
+        await QuietAsync("QueueBehind");
         await FiresAsync("QueueStalled", () => PostAsync("queues/jobs/enqueue", new { body = 1 }));
+        await FiresAsync("QueueBehind");
         await CauseAsync("DeadLetters", async () =>
         {
             await PostAsync("queues/jobs/enqueue", new { body = 2 });

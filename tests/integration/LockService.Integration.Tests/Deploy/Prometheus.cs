@@ -8,7 +8,7 @@ namespace LockService.Integration.Tests.Deploy;
 internal sealed class Prometheus : IAsyncDisposable
 {
     private const string Script = """
-        sed -E '/^ *(for|keep_firing_for|interval): /d; s/ offset [0-9]+m//; s/^( *> )600$/\11/' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
+        sed -E '/^ *(for|keep_firing_for|interval): /d; s/ offset [0-9]+m//; s/[0-9]+( # \w+Seconds)$/1\1/' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
         cat > prometheus.yaml << END
         global: { scrape_interval: 2s, evaluation_interval: 500ms }
         rule_files: [alerts.yaml]

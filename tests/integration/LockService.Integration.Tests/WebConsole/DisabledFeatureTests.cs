@@ -32,7 +32,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
         await Assertions
             .Expect(window.Main.Locator(".totals a"))
             .ToHaveTextAsync(["Locks 0", "Counters 1", "Queues 0"], new() { UseInnerText = true });
-        await window.SeeAsync("No problems found");
+        await window.SeeAsync("The service is healthy");
         await window.GoAsync("groups/workers");
         await window.SeeAsync("LockService:DisabledFeatures");
     }

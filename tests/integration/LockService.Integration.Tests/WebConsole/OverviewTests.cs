@@ -1,12 +1,15 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using LockService.Integration.Tests.Deploy;
+using LockService.Testing;
 using Microsoft.Playwright;
 using Xunit;
 
 namespace LockService.Integration.Tests.WebConsole;
 
-/// <summary>The overview's verdict. Responses are edited on their way to the browser, because the real incidents take minutes.</summary>
+/// <summary>The overview's verdict and facts. Responses are edited on their way to the browser, because the real incidents take minutes.</summary>
 [Collection(SharedConsole.Name)]
-public sealed class OverviewTests(ConsoleFixture fixture)
+public sealed partial class OverviewTests(ConsoleFixture fixture)
 {
     [Fact]
     public async Task Traffic_recovers_from_an_outage_and_counts_routes_with_parameters_but_not_reads()
@@ -18,15 +21,33 @@ public sealed class OverviewTests(ConsoleFixture fixture)
             int poll = Interlocked.Increment(ref polls);
             string metrics = $$"""
                 http_server_request_duration_seconds_count{http_request_method="POST",http_route="/v1/locks/{name}/acquire"} {{poll * 1000}}
-                http_server_request_duration_seconds_sum{http_request_method="POST",http_route="/v1/locks/{name}/acquire"} {{poll * 123}}
-                http_server_request_duration_seconds_count{http_request_method="GET",http_route="/v1/waits"} {{poll * 1000}}
+                http_server_request_duration_seconds_count{http_request_method="GET",http_response_status_code="503"} {{poll * 1000}}
                 """;
             return route.FulfillAsync(new() { Status = poll == 1 ? 503 : 200, Body = metrics });
         });
 
         await window.GoAsync("");
 
-        await window.SeeAsync("123 ms");
+        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync(NotZero());
+        await Assertions.Expect(Fact(window, "5xx errors")).ToHaveTextAsync("0 req/s");
+    }
+
+    [Fact]
+    public async Task Behind_HAProxy_the_difference_between_two_instances_is_not_taken_for_traffic()
+    {
+        await using InstancePair pair = await InstancePair.StartAsync();
+        using ShippedProxy proxy = await ShippedProxy.StartAsync(ShippedProxy.HAProxy, [.. pair.Instances.Select(one => one.Address.Port)]);
+        await pair.PostAsync(0, "counters/earlier/increment", new { });
+        await Eventually.TrueAsync("the request has been counted", async () =>
+            (await pair.Instances[0].Http.GetStringAsync("/metrics")).Contains("/increment", StringComparison.Ordinal)
+        );
+
+        await using ConsoleWindow window = await fixture.OpenAsync("", who: null, new() { BaseURL = proxy.Address.ToString() });
+
+        await window.SeeAsync("Write requests at 2 instances");
+        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync("0 req/s");
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => pair.PostAsync(1, "counters/later/increment", new { })));
+        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync(NotZero());
     }
 
     [Fact]
@@ -63,43 +84,62 @@ public sealed class OverviewTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Wait_is_shown_with_its_holder_and_a_stuck_holder_is_a_problem_even_without_a_waiter()
+    public async Task Wait_is_shown_with_its_holder_and_a_long_holder_is_listed_without_a_waiter_but_is_no_problem()
     {
         JsonNode? lease = await fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "hung-job", ttlMs = 600_000 });
         Task<JsonNode?> waiter = fixture.Ada.PostAsync("locks/zz-stuck/acquire", new { owner = "next-job", waitMs = 600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada);
         await window.SeeAsync("Held by hung-job");
-        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-stuck");
 
         await EditAsync(window, "waits", "waits", waits =>
         {
             waits["items"] = new JsonArray();
-            waits["stuck"] = JsonNode.Parse("""[{"kind":"locks","name":"zz-stuck","owner":"hung-job","blockingMs":720000}]""");
+            waits["blocking"] = JsonNode.Parse("""[{"kind":"locks","name":"zz-stuck","owner":"hung-job","blockingMs":720000}]""");
         });
 
-        await SeeProblemAsync(window, "The lock zz-stuck is stuck: hung-job has kept other clients out for 12 min.");
+        await window.SeeAsync("blocked 12 min");
+        await window.SeeAsync("The service is healthy");
+        await Assertions.Expect(Panel(window, "Longest waits").Locator(".bad")).ToHaveCountAsync(0);
         await fixture.Ada.PostAsync("locks/zz-stuck/release", new { leaseId = (string)lease!["leaseId"]! });
         await waiter;
     }
 
     [Fact]
-    public async Task Stalled_queue_is_a_problem_although_no_message_is_ready_and_an_old_backlog_is_not()
+    public async Task Oldest_backlogs_come_first_and_hide_neither_a_stall_nor_dead_letters()
     {
-        await fixture.Ada.PostAsync("queues/zz-old-busy/enqueue", new { messages = new[] { new { body = 1 }, new { body = 2 } } });
-        await fixture.Ada.PostAsync("queues/zz-old-idle/enqueue", new { body = 1 });
-        await fixture.Ada.PostAsync("queues/zz-old-idle/dequeue", new { leaseMs = 600_000 });
+        await Task.WhenAll(Enumerable.Range(0, 7).Select(i => fixture.Ada.PostAsync($"queues/zz-old-{i}/enqueue", new { body = 1 })));
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
         await EditAsync(window, "queues", "queues?prefix=zz-old", list =>
         {
-            Assert.Equal(2, list["items"]!.AsArray().Count);
-            list["items"]![0]!["oldestAgeMs"] = 780_000;
+            foreach ((int i, JsonNode? queue) in list["items"]!.AsArray().Index())
+            {
+                queue!["oldestAgeMs"] = (20 + i) * 60_000;
+            }
+
+            list["items"]![0]!["deadLettered"] = 1;
             list["items"]![1]!["stalledMs"] = 780_000;
         });
 
         await window.GoAsync("");
 
-        await SeeProblemAsync(window, "zz-old-idle is stalled: no message has been acknowledged for 13 min.");
-        await Assertions.Expect(window.Main.Locator(".verdict")).Not.ToContainTextAsync("zz-old-busy");
+        await Assertions
+            .Expect(Panel(window, "Oldest backlogs").Locator("li a"))
+            .ToHaveTextAsync(["zz-old-6", "zz-old-5", "zz-old-4", "zz-old-3", "zz-old-1", "zz-old-0"]);
+        await window.SeeAsync("no ack for 13 min");
+        await window.SeeAsync("The service is healthy");
+    }
+
+    [Fact]
+    public async Task Queue_opens_on_a_tab_that_has_messages()
+    {
+        await fixture.Ada.PostAsync("queues/zz-tab-delayed/enqueue", new { body = "for later", delayMs = 600_000 });
+        await fixture.Ada.PostAsync("queues/zz-tab-leased/enqueue", new { body = "in progress" });
+        await fixture.Ada.PostAsync("queues/zz-tab-leased/dequeue", new { leaseMs = 600_000, waitMs = 60_000 });
+
+        await using ConsoleWindow window = await fixture.OpenAsync("queues/zz-tab-delayed", fixture.Ada);
+        await window.SeeAsync("for later");
+        await window.GoAsync("queues/zz-tab-leased");
+        await window.SeeAsync("in progress");
     }
 
     [Fact]
@@ -133,6 +173,13 @@ public sealed class OverviewTests(ConsoleFixture fixture)
         await window.SeeAsync("Pause…");
         await Assertions.Expect(window.Main).Not.ToContainTextAsync("Redrive");
     }
+
+    [GeneratedRegex("[1-9]")]
+    private static partial Regex NotZero();
+
+    private static ILocator Panel(ConsoleWindow window, string title) => window.Main.Locator(".panel", new() { HasText = title });
+
+    private static ILocator Fact(ConsoleWindow window, string name) => window.Main.Locator($"dt:text-is('{name}') + dd");
 
     private static Task SeeProblemAsync(ConsoleWindow window, string text) =>
         ConsoleWindow.See(window.Main.Locator(".verdict li", new() { HasText = text }));

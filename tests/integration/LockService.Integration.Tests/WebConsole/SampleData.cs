@@ -90,8 +90,8 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
         if (ScreenshotClock.IsOn)
         {
             await Eventually.TrueAsync(
-                "a sweep has found the stuck holder",
-                async () => (await ada.GetAsync("waits"))!["stuck"]!.AsArray().Count > 0,
+                "a sweep has found the blocking holder",
+                async () => (await ada.GetAsync("waits"))!["blocking"]!.AsArray().Count > 0,
                 TimeSpan.FromMinutes(3)
             );
         }

@@ -16,7 +16,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
     /// <summary>The views, each with a text that appears once it has loaded.</summary>
     private static readonly (string Name, string View, string Text)[] s_views =
     [
-        ("overview", "", "Mean latency"),
+        ("overview", "", "5xx errors"),
         ("locks", "locks?prefix=stock", "stock:warehouse-05"),
         ("lock", "locks/orders:export", "report-2"),
         ("waits", "waits", "report-2"),

@@ -32,6 +32,15 @@ grep -F '{namespace="shop", persistentvolumeclaim=~"data-locks-zookeeper-' rules
 [[ $(grep -c 'job="lockservice' rules.yaml) == 0 ]]
 grep -F 'runbook_url: https://docs.example/troubleshooting/#deadletters' rules.yaml
 
+# The chart's default thresholds are those of alerts.yaml, and each of them can be changed.
+thresholds() { grep -oE '> \S+ # \w+$' "$@" | sort -u; }
+diff <(thresholds "$chart/alerts.yaml") <(thresholds rules.yaml)
+render=(helm template --kube-version 1.30.0 locks "$chart" --values "$SCRIPTS/../Values/monitored.yaml")
+changes=$(thresholds rules.yaml | sed -E 's/.* # (.*)/prometheusRule.thresholds.\1=7/' | paste -sd,)
+[[ $("${render[@]}" --set "$changes" | thresholds | cut -d' ' -f2 | uniq) == 7 ]]
+fails_with 'no such threshold' "${render[@]}" --set prometheusRule.thresholds.lockStuck=7
+fails_with 'must be a number' "${render[@]}" --set prometheusRule.thresholds.lockStuckSeconds=2h
+
 fails_with 'Set ingress.host' helm template --kube-version 1.30.0 locks "$chart" --set settings.Anonymous=true,ingress.enabled=true
 grep 'AllowedHosts.*,locks.example"' ingress.yaml
 
