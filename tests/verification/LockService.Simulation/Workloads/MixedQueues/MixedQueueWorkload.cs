@@ -66,7 +66,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         Rejections,
         MaxLength,
 
-        /// <summary>Some messages are postponed again and again until the producers have finished.</summary>
+        /// <summary>Some messages are returned again and again until the queue is drained.</summary>
         EndlessRetries,
     }
 
@@ -85,6 +85,13 @@ internal sealed class MixedQueueWorkload : IWorkload
     /// <summary>Drains the queue with long polls, during which no message may be left waiting.</summary>
     public async Task ConcludeAsync()
     {
+        // Fairness is not checked during faults, which cover most of a run. So let the retries compete with new messages once more.
+        for (int turns = _features.Contains(Feature.EndlessRetries) ? 20 : 0; turns > 0; turns--)
+        {
+            await WriteAsync([NewEnqueue()]);
+            await Task.WhenAll((await DequeueAsync(1, TimeSpan.Zero)).Select(message => ProcessAsync(message, mostPauseMs: 10)));
+        }
+
         TimeSpan limit = _client.Now + s_drainTime;
         while (
             await _client.KnowAsync((service, aborted) => service.Queues.GetAsync(Name, aborted)) is { } state
@@ -143,7 +150,7 @@ internal sealed class MixedQueueWorkload : IWorkload
         bool keepsReturning = _features.Contains(Feature.EndlessRetries) && message.Body.Span[^1] % 3 == 0;
         if (keepsReturning || (Uses(Feature.Nacks) && _random.Next(2) == 0))
         {
-            TimeSpan delay = keepsReturning || Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
+            TimeSpan delay = Uses(Feature.Delays) ? _client.Between(1, 300) : TimeSpan.Zero;
             DeliveryEnd retry = _random.Next(2) == 0 ? DeliveryEnd.Failed : DeliveryEnd.Released;
             DeliveryEnd outcome = !keepsReturning && Uses(Feature.Rejections) ? DeliveryEnd.Rejected : retry;
             Response<bool> nacked = await _client.AskAsync(Uses(Feature.IdempotencyKeys), async (service, _, aborted) =>

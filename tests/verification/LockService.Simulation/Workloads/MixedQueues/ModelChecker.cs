@@ -226,7 +226,9 @@ internal sealed class ModelChecker(
         // A restarted instance has forgotten which kind is next, so only the dequeues outside of faults count against the service.
         HashSet<string> calm =
         [
-            .. reads.Where(read => !faults.Touch(read.Moments[0].Time, read.Moments[^1].Time)).SelectMany(read => read.Secrets),
+            .. reads
+                .Where(read => read.Moments[0].Time >= faults.Settled || !faults.Touch(read.Moments[0].Time, read.Moments[^1].Time))
+                .SelectMany(read => read.Secrets),
         ];
         var passedOverIn = new HashSet<(int Priority, bool IsRetry, long Zxid)>();
         foreach ((string secret, (string body, long zxid, QueueModel before)) in _leases.OrderBy(lease => lease.Value.Zxid))
