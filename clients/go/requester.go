@@ -29,6 +29,8 @@ const (
 	outageLogInterval = 10 * time.Second
 )
 
+var errNoFiles = errors.New("this process has too many open files, so nothing was sent; raise its limit (ulimit -n)")
+
 // A requester sends calls with retries and failover, by the rules in clients/README.md. A call lasts for the caller's whole wait, which
 // may be unlimited. An attempt is one HTTP exchange with one instance.
 type requester struct {
@@ -147,6 +149,10 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 			recordExpiry = shorter(recordExpiry, sentAt+maxUnknownTime)
 		}
 		if result.isAmbiguous && call.method != http.MethodGet {
+			if strings.HasSuffix(problem.Detail, errNoFiles.Error()) {
+				// That describes an earlier attempt. This one was sent.
+				problem = result.problem
+			}
 			detail := "the request may or may not have been applied: " + problem.Detail
 			unknown = &Error{Code: codeOutcomeUnknown, Status: problem.Status, Detail: detail, Problem: problem.Problem}
 		}
@@ -293,7 +299,7 @@ func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response,
 		// Compare the text, which also matches ENFILE, because the error of a DNS lookup does not wrap its cause.
 		if err != nil && !a.connected.Load() && strings.Contains(err.Error(), "too many open files") {
 			a.hasFailedLocally = true
-			return nil, errors.New("this process has too many open files, so nothing was sent; raise its limit (ulimit -n)")
+			return nil, errNoFiles
 		}
 		return response, err
 	}

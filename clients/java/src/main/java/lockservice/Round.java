@@ -107,9 +107,9 @@ final class Round {
             }
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
             boolean wasCutShort = failure.getCause() instanceof HttpTimeoutException && timeout < Exchange.MAX_SILENCE;
-            // "Nothing was sent" must not replace the failure of an attempt that was sent.
-            boolean isMisleading = wasCutShort || (mayBeApplied && Exchange.isOutOfFiles(failure));
-            lastFailure = isMisleading && lastFailure != null ? lastFailure : failure;
+            // "Nothing was sent" must not explain an unknown outcome, whichever of the two attempts came first.
+            boolean keepsLast = Exchange.isOutOfFiles(failure) ? mayBeApplied : wasCutShort && !Exchange.isOutOfFiles(lastFailure);
+            lastFailure = keepsLast && lastFailure != null ? lastFailure : failure;
             if (!failure.isTransient()) {
                 // The service checks credentials before it looks up the idempotency key, so this says nothing about earlier attempts.
                 boolean isRejectedEarly = failure.status() == 401 || failure.status() == 403;
