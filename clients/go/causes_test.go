@@ -17,7 +17,7 @@ func TestContextThatEndsDuringAnOutageAlsoReportsTheOutage(t *testing.T) {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	// The client logs its first retry, and that ends the context.
-	c := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, Logger: logFunc(cancel)}))(t)
+	c := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress}, Logger: logFunc(cancel)}))(t)
 	_, err := c.Lock("down").Acquire(waiting)
 	expectError(t, err, context.Canceled)
 	expectError(t, err, lockservice.ErrUnavailable)

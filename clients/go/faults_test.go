@@ -140,7 +140,7 @@ func TestRenewalsFailOverWhenInstanceHangs(t *testing.T) {
 
 func TestRefusedConnectionIsUnavailableForReadsAndWrites(t *testing.T) {
 	t.Parallel()
-	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, RetryTimeout: 100 * time.Millisecond}))(t)
+	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress}, RetryTimeout: 100 * time.Millisecond}))(t)
 	if _, err := unreachable.Lock("away").Get(ctx); !errors.Is(err, lockservice.ErrUnavailable) {
 		t.Error(err)
 	}
@@ -151,7 +151,7 @@ func TestRefusedConnectionIsUnavailableForReadsAndWrites(t *testing.T) {
 
 // This test kills the service, so it cannot run in parallel with the others.
 func TestHolderAndWaiterSurviveServiceCrash(t *testing.T) {
-	failingOver := connect(deadAddress(t), service.URL)
+	failingOver := connect(deadAddress, service.URL)
 	defer failingOver.Close()
 	lock := failingOver.Lock("crash")
 	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{TTL: 5 * time.Minute}))(t)

@@ -295,6 +295,10 @@ func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response,
 		if c.token != "" {
 			request.Header.Set("Authorization", "Bearer "+c.token)
 		}
+		if _, isStandard := c.http.Transport.(*http.Transport); isStandard {
+			// This transport reports every connection, but reports nothing if the attempt has timed out before it begins.
+			a.reportsProgress.Store(true)
+		}
 		response, err := c.http.Do(request)
 		// Compare the text, which also matches ENFILE, because the error of a DNS lookup does not wrap its cause.
 		if err != nil && !a.connected.Load() && strings.Contains(err.Error(), "too many open files") {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -168,9 +167,5 @@ func (p *proxy) isLost(ctx context.Context) bool {
 	}
 }
 
-// deadAddress returns a URL that refuses connections.
-func deadAddress(t *testing.T) string {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	listener.Close()
-	return "http://" + listener.Addr().String()
-}
+// deadAddress refuses connections. Unlike a port that was just free, it cannot be assigned to the listener of another test.
+const deadAddress = "http://127.0.0.1:1"

@@ -59,7 +59,7 @@ type attempt struct {
 	// hasFailedLocally is set if the attempt ended because the client could not get its token or open a socket.
 	hasFailedLocally bool
 	// net/http sets these from its own goroutines.
-	timedOut, dialed, connected atomic.Bool
+	timedOut, reportsProgress, connected atomic.Bool
 }
 
 // newAttempt starts the timer. The caller must call end.
@@ -67,7 +67,7 @@ func newAttempt(parent context.Context, timeout time.Duration) *attempt {
 	a := &attempt{}
 	a.ctx, a.cancel = context.WithCancel(httptrace.WithClientTrace(parent, &httptrace.ClientTrace{
 		GetConn: func(string) {
-			a.dialed.Store(true)
+			a.reportsProgress.Store(true)
 			a.timer.Reset(timeout)
 		},
 		GotConn: func(httptrace.GotConnInfo) {
@@ -89,7 +89,7 @@ func (a *attempt) end() {
 
 // mayHaveBeenSent is false only after a local failure or a failure to connect. A custom transport may not report its progress at all.
 func (a *attempt) mayHaveBeenSent() bool {
-	return !a.hasFailedLocally && (a.connected.Load() || !a.dialed.Load())
+	return !a.hasFailedLocally && (a.connected.Load() || !a.reportsProgress.Load())
 }
 
 // read reads a whole response. A heartbeat response consists of empty lines, a line with the real status and headers, and the real body.

@@ -118,9 +118,19 @@ func TestResendThatOvertakesTheEndOfItsPreviousAttemptLogsNothing(t *testing.T) 
 	}
 }
 
+func TestAttemptThatTimesOutBeforeItConnectsWasNotSent(t *testing.T) {
+	t.Parallel()
+	stall := func(ctx context.Context) (string, error) {
+		<-ctx.Done()
+		return "token", nil
+	}
+	stalled := must(lockservice.New(&lockservice.Options{RetryTimeout: 1, Token: stall}))(t)
+	expectError(t, errorOf(stalled.Counter("stalled").Increment(ctx, 1)), lockservice.ErrUnavailable)
+}
+
 func TestFiniteWaitFailsOnceItHasElapsed(t *testing.T) {
 	t.Parallel()
-	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, RetryTimeout: 1, Logger: make(logLines, 100)}))(t)
+	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress}, RetryTimeout: 1, Logger: make(logLines, 100)}))(t)
 	_, err := unreachable.Lock("n").Acquire(ctx, &lockservice.LockOptions{Wait: 300 * time.Millisecond})
 	expectError(t, err, lockservice.ErrUnavailable)
 }
