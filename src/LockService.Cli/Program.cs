@@ -86,11 +86,27 @@ internal static class Program
 
         try
         {
+            // Receives the help, the version and completions.
+            using var output = new StringWriter();
+
             // Commands handle signals themselves, because a job may need any amount of time to shut down.
-            var settings = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
+            var settings = new InvocationConfiguration
+            {
+                EnableDefaultExceptionHandler = false,
+                ProcessTerminationTimeout = null,
+                Output = output,
+            };
             int exitCode = await parsed.InvokeAsync(settings);
+            StandardOutput.Write(output.ToString());
             Signals.RaiseIfReceived(exitCode);
             return exitCode;
+        }
+        catch (BrokenPipeException)
+        {
+            // The runtime ignores SIGPIPE. Now that the command has cleaned up, end as cat does: silently, by that signal.
+            Signals.Received = Posix.Pipe;
+            Signals.RaiseIfReceived(ExitCodes.Signal + Posix.Pipe);
+            return ExitCodes.Signal + Posix.Pipe;
         }
         catch (LockServiceException e)
         {
@@ -114,11 +130,6 @@ internal static class Program
         if (Console.IsInputRedirected)
         {
             Console.SetIn(new StreamReader(Console.OpenStandardInput()));
-        }
-
-        if (Console.IsOutputRedirected)
-        {
-            Console.SetOut(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });
         }
 
         if (Console.IsErrorRedirected)

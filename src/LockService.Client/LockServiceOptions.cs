@@ -20,7 +20,7 @@ public sealed record LockServiceOptions
     private readonly Uri _defaultUrl;
 
     /// <summary>Creates the default options, which come from environment variables.</summary>
-    public LockServiceOptions() => Url = _defaultUrl = ParseUrls(_urlVariable).FirstOrDefault() ?? new Uri("http://127.0.0.1:8080");
+    public LockServiceOptions() => Url = _defaultUrl = UrlsInVariable.FirstOrDefault() ?? new Uri("http://127.0.0.1:8080");
 
     /// <summary>
     /// The service's base URL, which may have a path. Default: the first URL in <c>LOCKSERVICE_URL</c>, or <c>http://127.0.0.1:8080</c>. Unless
@@ -97,8 +97,9 @@ public sealed record LockServiceOptions
     public JsonSerializerOptions? SerializerOptions { get; set; }
 
     /// <summary>An application that chooses its own URL must not fail over to the instances in the variable, which may be another service.</summary>
-    internal Uri[] AllUrls =>
-        ReferenceEquals(Url, _defaultUrl) ? [Url, .. ParseUrls(_urlVariable).Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
+    internal Uri[] AllUrls => ReferenceEquals(Url, _defaultUrl) ? [Url, .. UrlsInVariable.Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
+
+    private IEnumerable<Uri> UrlsInVariable => SplitUrls(_urlVariable).Select(url => new Uri(url, UriKind.RelativeOrAbsolute));
 
     /// <summary>Describes the options for logs, with the API key redacted.</summary>
     public override string ToString()
@@ -127,13 +128,8 @@ public sealed record LockServiceOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(RetryTimeout, TimeSpan.FromHours(1));
     }
 
-    /// <summary>Splits a comma-separated list. <see cref="ThrowIfInvalid"/> checks the schemes.</summary>
-    /// <exception cref="UriFormatException">An item is not a URL.</exception>
-    internal static Uri[] ParseUrls(string? list) =>
-        Array.ConvertAll((list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries), url => new Uri(
-            url,
-            UriKind.RelativeOrAbsolute
-        ));
+    internal static string[] SplitUrls(string? list) =>
+        (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     internal static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using LockService.Cli.Output;
 using LockService.Client;
 
 namespace LockService.Cli.Commands;
@@ -6,6 +7,8 @@ namespace LockService.Cli.Commands;
 /// <summary><c>lockctl bench</c></summary>
 internal static class BenchCommand
 {
+    private static readonly ErrorOutput s_warnings = new();
+
     internal static Command Create()
     {
         var clients = new Option<int>("--clients")
@@ -22,7 +25,7 @@ internal static class BenchCommand
             double[][] perClient = await Task.WhenAll(
                 Enumerable
                     .Range(0, context.Get(clients))
-                    .Select(_ => RunAsync(context.Client.Locks, $"lockctl-bench:{Guid.NewGuid():N}", stop.Token))
+                    .Select(_ => RunAsync(context.ClientOptions, $"lockctl-bench:{Guid.NewGuid():N}", stop.Token))
             );
             double[] latencies = [.. perClient.SelectMany(samples => samples).Order()];
             if (latencies.Length == 0)
@@ -32,7 +35,7 @@ internal static class BenchCommand
 
             double rate = latencies.Length / TimeProvider.System.GetElapsedTime(start).TotalSeconds;
             double Percentile(double fraction) => latencies[(int)(fraction * (latencies.Length - 1))];
-            Console.WriteLine(
+            StandardOutput.WriteLine(
                 context.IsJson
                     ? $"{{\"perSecond\":{rate:0},\"medianMs\":{Percentile(0.5):0.0},\"p99Ms\":{Percentile(0.99):0.0}}}"
                     : $"{rate:0} locks/s, median {Percentile(0.5):0.0} ms, p99 {Percentile(0.99):0.0} ms"
@@ -41,13 +44,15 @@ internal static class BenchCommand
     }
 
     /// <returns>The duration of each acquire and release, in milliseconds.</returns>
-    private static async Task<double[]> RunAsync(Locks locks, string name, CancellationToken stop)
+    private static async Task<double[]> RunAsync(LockServiceOptions options, string name, CancellationToken stop)
     {
+        // A shared client would run only 64 calls at a time.
+        await using var client = new LockServiceClient(options, s_warnings);
         var times = new List<double>();
         while (!stop.IsCancellationRequested)
         {
             long start = TimeProvider.System.GetTimestamp();
-            await using (await locks.TryAcquireAsync(name, cancellationToken: CancellationToken.None)) { }
+            await using (await client.Locks.TryAcquireAsync(name, cancellationToken: CancellationToken.None)) { }
 
             times.Add(TimeProvider.System.GetElapsedTime(start).TotalMilliseconds);
         }

@@ -45,9 +45,13 @@ internal sealed class CliCommand(string name, string description, params string[
             async (parsed, _) =>
             {
                 var options = new LockServiceOptions { RetryTimeout = retryTimeout };
-                options.Url = parsed.GetValue(CommonOptions.Url) ?? options.Url;
+                if (parsed.GetValue(CommonOptions.Url) is [var first, .. var others])
+                {
+                    (options.Url, options.OtherUrls) = (first, others);
+                }
+
                 await using var client = new LockServiceClient(options, new Output.ErrorOutput());
-                return await action(new CommandContext(parsed, client, options.Owner));
+                return await action(new CommandContext(parsed, client, options));
             }
         );
         return this;

@@ -6,12 +6,14 @@ using LockService.Contracts;
 namespace LockService.Cli.Commands;
 
 /// <summary>One invocation of a command: its arguments, its client and its output format.</summary>
-internal sealed class CommandContext(ParseResult parsed, LockServiceClient client, string owner)
+internal sealed class CommandContext(ParseResult parsed, LockServiceClient client, LockServiceOptions options)
 {
     internal LockServiceClient Client => client;
 
+    internal LockServiceOptions ClientOptions => options;
+
     /// <summary>The default owner name of this process.</summary>
-    internal string Owner => owner;
+    internal string Owner => options.Owner;
 
     internal bool IsJson => parsed.GetValue(CommonOptions.Json);
 
@@ -35,7 +37,7 @@ internal sealed class CommandContext(ParseResult parsed, LockServiceClient clien
     {
         if ((IsJson ? Row.Of(response).Json : text) is { } line)
         {
-            Console.WriteLine(line);
+            StandardOutput.WriteLine(line);
         }
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json;
+using LockService.Client;
 using LockService.Contracts;
 
 namespace LockService.Cli.Commands;
@@ -9,12 +10,13 @@ namespace LockService.Cli.Commands;
 /// <summary>The options and arguments that several commands share.</summary>
 internal static class CommonOptions
 {
-    internal static Option<Uri?> Url { get; } =
+    internal static Option<Uri[]?> Url { get; } =
         new("--url")
         {
-            Description = "The service's base URL. Default: $LOCKSERVICE_URL, or http://127.0.0.1:8080.",
+            Description = "The service's base URL, or a comma-separated list. Default: $LOCKSERVICE_URL, or http://127.0.0.1:8080.",
             Recursive = true,
-            CustomParser = ParseUrl,
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = ParseUrls,
         };
 
     internal static Option<bool> Json { get; } = new("--json") { Description = "Print one JSON object per line.", Recursive = true };
@@ -68,11 +70,12 @@ internal static class CommonOptions
         return argument;
     }
 
-    private static Uri? ParseUrl(ArgumentResult result)
+    private static Uri[]? ParseUrls(ArgumentResult result)
     {
-        if (Uri.TryCreate(result.Tokens[0].Value, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https")
+        string[] urls = LockServiceOptions.SplitUrls(result.Tokens[0].Value);
+        if (urls.Length > 0 && urls.All(text => Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"))
         {
-            return url;
+            return Array.ConvertAll(urls, text => new Uri(text));
         }
 
         result.AddError($"--url must begin with http:// or https://, but is '{result.Tokens[0].Value}'.");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using LockService.Cli.Output;
 
 namespace LockService.Cli.Commands;
 
@@ -51,7 +52,7 @@ internal static class CompletionCommand
         var shell = new Argument<string>("shell") { Description = $"One of {string.Join(", ", s_scripts.Keys)}." };
         shell.AcceptOnlyFromAmong([.. s_scripts.Keys]);
         var command = new CliCommand("completion", "Print a shell completion script.", "eval \"$(lockctl completion bash)\"") { shell };
-        command.SetAction(parsed => Console.WriteLine(s_scripts[parsed.GetValue(shell)!]));
+        command.SetAction(parsed => StandardOutput.WriteLine(s_scripts[parsed.GetValue(shell)!]));
         return command;
     }
 }

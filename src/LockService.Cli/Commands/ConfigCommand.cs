@@ -32,8 +32,7 @@ internal static class ConfigCommand
                     ? await context.Client.Configuration.GetVersionAsync(key, number)
                         ?? throw CommandContext.NotFound($"There is no version {number} of the key '{key}'.")
                     : await context.Client.Configuration.GetAsync(key) ?? throw NotFound(context);
-                await using Stream output = Console.OpenStandardOutput();
-                await output.WriteAsync(body.Bytes);
+                StandardOutput.Write(body.Bytes);
             }
         );
     }

@@ -58,7 +58,7 @@ internal static class LockCommand
                     Owner = context.Get(owner) ?? context.Owner,
                 };
 
-            // Locks.AcquireAsync would return a handle, which releases the lock when this process ends.
+            // Locks.AcquireAsync would return a handle, which must be disposed, and then releases the lock.
             return Signals.HandleAsync(async signals =>
             {
                 Granted<LeaseReply>? granted = await context.Client.Leases.AcquireAsync<AcquireRequest, LeaseReply>(
@@ -69,8 +69,17 @@ internal static class LockCommand
                     new LockOptions { Ttl = context.Get(CommonOptions.Ttl).Time, Wait = context.Get(wait).Time },
                     signals.Stop
                 );
-                context.Print(granted!.Reply, granted.Reply.LeaseId);
-                return 0;
+                try
+                {
+                    context.Print(granted!.Reply, granted.Reply.LeaseId);
+                    return 0;
+                }
+                catch (IOException)
+                {
+                    // Without the lease id, the caller could not release the lock.
+                    await context.Client.Leases.ReleaseAsync(granted!.Lease);
+                    throw;
+                }
             });
         });
     }

@@ -13,48 +13,84 @@ namespace LockService.Cli.Commands;
 /// <param name="context">The invocation.</param>
 /// <param name="name">The lock's name.</param>
 /// <param name="period">How often the command runs.</param>
-/// <param name="countsFailures">Whether a command that fails without being interrupted also counts as done.</param>
-internal sealed class OncePerPeriod(CommandContext context, string name, Period period, bool countsFailures)
+internal sealed class OncePerPeriod(CommandContext context, string name, Period period)
 {
     private const int HighestSignal = 64;
+
+    /// <summary>The counters are kept as the job's history: 1 is done, and 0 was started but has not succeeded.</summary>
+    private const int KeptPeriods = 30;
 
     private readonly string _current = period.NameAt(TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local);
 
     private string Counter => $"{name}:{_current}";
 
-    private TimeSpan CounterTtl => 2 * period.Length;
+    private TimeSpan CounterTtl => Durations.Min(KeptPeriods * period.Length, TimeSpan.FromMilliseconds(IncrementRequest.MaxTtlMs));
 
     /// <returns>The command's exit code, or one of <see cref="ExitCodes"/>. It is 0 only if the job is done for this period.</returns>
     internal async Task<int> RunAsync(LockOptions options, Func<CancellationToken, Task<IEnumerable<string>>> holders, Signals signals)
     {
+        period.ThrowIfZoneIsUnknown();
+        try
+        {
+            return await StandByAsync(options, holders, signals);
+        }
+        catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+        {
+            ErrorOutput.Write(
+                $"did not run {name} for {_current}: lockctl got signal {signals.ExitCode - ExitCodes.Signal} while it waited."
+            );
+            return signals.ExitCode;
+        }
+    }
+
+    private static string DescribeEnd(int exitCode) =>
+        (exitCode - ExitCodes.Signal) switch
+        {
+            Posix.Terminate => "was interrupted by SIGTERM, from outside or from its own 'kill 0'",
+            > 0 and <= HighestSignal => $"was interrupted by signal {exitCode - ExitCodes.Signal}",
+            _ => $"exited with code {exitCode}",
+        };
+
+    private async Task<int> StandByAsync(LockOptions options, Func<CancellationToken, Task<IEnumerable<string>>> holders, Signals signals)
+    {
         TimeSpan wait = options.Wait == Timeout.InfiniteTimeSpan ? period.Length : Durations.Min(options.Wait, period.Length);
         await using LockHandle? held = await context.Client.Locks.TryAcquireAsync(name, options with { Wait = wait }, signals.Stop);
-        if (await context.Client.Counters.GetAsync(Counter, signals.Stop) is not null)
+        if (held is not null && !CounterMayHaveExpired())
         {
-            ErrorOutput.Write($"{name} is already done for {_current}.");
-            return 0;
+            // Adding 0 checks the permission and reserves the space. Otherwise every machine could run the job and fail to record it.
+            return await IncrementAsync(0, signals.Stop) > 0 ? AlreadyDone() : await RunAndRecordAsync(held, signals);
         }
 
-        if (held is null || CounterMayHaveExpired())
+        // The holder may be a machine that only checks the counter, or that runs the next period's job.
+        if (await context.Client.Counters.GetAsync(Counter, signals.Stop) is { Value: > 0 })
         {
-            string heldBy = held is null ? await Holders.DescribeAsync(holders, signals.Stop) : "";
-            ErrorOutput.Write($"could not acquire {name} in time for {_current}{heldBy}.");
-            return ExitCodes.TryAgain;
+            return AlreadyDone();
         }
 
-        await CheckPermissionAsync(signals.Stop);
+        string heldBy = held is null ? await Holders.DescribeAsync(holders, signals.Stop) : "";
+        ErrorOutput.Write($"could not acquire {name} in time for {_current}{heldBy}.");
+        return ExitCodes.TryAgain;
+    }
+
+    private async Task<int> RunAndRecordAsync(LockHandle held, Signals signals)
+    {
         int exitCode = await LeasedJob.RunAsync(context, name, held, signals, _current);
-        bool wasInterrupted = exitCode is ExitCodes.Lost or (> ExitCodes.Signal and <= ExitCodes.Signal + HighestSignal);
-        if (exitCode != 0 && (wasInterrupted || !countsFailures))
+        if (exitCode != 0)
         {
+            // LeasedJob has already reported a lost lease.
+            if (exitCode != ExitCodes.Lost || held.IsHeld)
+            {
+                ErrorOutput.Write($"{name} is not done for {_current}: the command {DescribeEnd(exitCode)}.");
+            }
+
             return exitCode;
         }
 
         try
         {
             held.ThrowIfLost();
-            await context.Client.Counters.IncrementAsync(Counter, new IncrementRequest { TtlMs = (long)CounterTtl.TotalMilliseconds });
-            return exitCode;
+            await IncrementAsync(1, CancellationToken.None);
+            return 0;
         }
         catch (Exception e) when (e is LockServiceException or LeaseLostException)
         {
@@ -67,11 +103,20 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
     private bool CounterMayHaveExpired() =>
         string.CompareOrdinal(period.NameAt(TimeProvider.System.GetUtcNow() - CounterTtl, TimeZoneInfo.Local), _current) >= 0;
 
-    /// <summary>With a key that may only read the counter, every machine would run the job and then fail to record it.</summary>
-    private async Task CheckPermissionAsync(CancellationToken cancellationToken)
+    /// <summary>Prints only at a terminal, because cron mails any output.</summary>
+    private int AlreadyDone()
     {
-        // The service checks the permission first. It then rejects the increment because of its bound, and creates no counter.
-        Call increment = Call.Idempotent($"{ResourcePath.Of("counters", Counter)}/increment", new IncrementRequest { Max = 0 });
-        _ = (await context.Client.Calls.SendAsync(increment, cancellationToken)).SucceededUnless(CounterErrorCodes.OutOfRange);
+        if (!Console.IsErrorRedirected)
+        {
+            ErrorOutput.Write($"{name} is already done for {_current}.");
+        }
+
+        return 0;
+    }
+
+    private async Task<long> IncrementAsync(long by, CancellationToken cancellationToken)
+    {
+        var request = new IncrementRequest { By = by, TtlMs = (long)CounterTtl.TotalMilliseconds };
+        return (await context.Client.Counters.IncrementAsync(Counter, request, cancellationToken)).Value;
     }
 }

@@ -12,6 +12,8 @@ internal sealed class Period
     /// <summary>The nominal length. A month counts as 31 days.</summary>
     internal TimeSpan Length { get; }
 
+    private bool FollowsUtc => Length.TotalHours <= 1;
+
     /// <exception cref="ArgumentException">The duration is not one of the <see cref="Choices"/>.</exception>
     internal static Period Of(Duration duration) =>
         duration.Time switch
@@ -33,12 +35,25 @@ internal sealed class Period
         DateTime local = TimeZoneInfo.ConvertTime(instant, zone).DateTime;
         return Length switch
         {
-            { TotalHours: <= 1 } => $"{StartOf(instant.UtcDateTime):s}Z",
+            _ when FollowsUtc => $"{StartOf(instant.UtcDateTime):s}Z",
             { TotalDays: < 1 } => $"{StartOf(local):s}",
             { TotalDays: 1 } => $"{local:yyyy-MM-dd}",
             { TotalDays: 7 } => $"{ISOWeek.GetYear(local)}-W{ISOWeek.GetWeekOfYear(local):00}",
             _ => $"{local:yyyy-MM}",
         };
+    }
+
+    /// <summary>.NET takes a <c>TZ</c> that it cannot resolve for UTC, so this machine would name the periods differently from the others.</summary>
+    /// <exception cref="ArgumentException">The period follows the local clock, and <c>TZ</c> names no known time zone.</exception>
+    internal void ThrowIfZoneIsUnknown()
+    {
+        string zone = Environment.GetEnvironmentVariable("TZ")?.TrimStart(':') ?? "";
+        bool needsNoDatabase =
+            zone is "" or "UTC" or "UTC0" or "Etc/UTC" or "GMT" or "GMT0" || (Path.IsPathRooted(zone) && File.Exists(zone));
+        if (!FollowsUtc && !needsNoDatabase && TimeZoneInfo.Local.Id == TimeZoneInfo.Utc.Id)
+        {
+            throw new ArgumentException($"the time zone '{zone}' in TZ is unknown. Use a name such as Europe/Paris, and install tzdata.");
+        }
     }
 
     private DateTime StartOf(DateTime time) => time.AddTicks(-(time.Ticks % Length.Ticks));

@@ -133,7 +133,22 @@ internal static class QueueCommand
             }
 
             string body = Row.SingleLine(message.Body.ToString());
-            context.Print(message, context.Get(ack) ? body : $"{message.LeaseId}\t{body}");
+            try
+            {
+                context.Print(message, context.Get(ack) ? body : $"{message.LeaseId}\t{body}");
+            }
+            catch (IOException e)
+            {
+                var release = new NackRequest
+                {
+                    LeaseIds = [message.LeaseId],
+                    Outcome = NackOutcome.Released,
+                    Reason = e.Message,
+                };
+                await SettleAsync(context, "nack", release);
+                throw;
+            }
+
             if (context.Get(ack))
             {
                 await SettleAsync(context, "ack", new AckRequest { LeaseIds = [message.LeaseId] });

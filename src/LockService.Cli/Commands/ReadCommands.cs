@@ -43,7 +43,7 @@ internal static class ReadCommands
             await foreach (Row row in kind.Watch!(context.Client, context.Get(name)))
             {
                 IEnumerable<string> cells = row.Cells.Zip(s_eventWidths, (cell, width) => PrintableText.Escape(cell).PadRight(width));
-                Console.WriteLine(context.IsJson ? row.Json : string.Join("  ", cells).TrimEnd());
+                StandardOutput.WriteLine(context.IsJson ? row.Json : string.Join("  ", cells).TrimEnd());
             }
         });
     }

@@ -15,11 +15,6 @@ internal static class RunCommand
         $"Run the command only once per period, however many machines try: {Period.Choices}."
     );
 
-    private static readonly Option<bool> s_countFailures = new("--count-failures")
-    {
-        Description = "With --once-per: a run that fails also counts as done, unless it was interrupted.",
-    };
-
     internal static Command Create()
     {
         var command = new CliCommand(
@@ -36,7 +31,6 @@ internal static class RunCommand
             CommonOptions.Wait,
             LockCommand.Shared,
             s_period,
-            s_countFailures,
             CommonOptions.Job,
         };
         return command.Writes(RunAsync);
@@ -62,7 +56,7 @@ internal static class RunCommand
             throw new ArgumentException("--once-per cannot be combined with --shared.");
         }
 
-        var job = new OncePerPeriod(context, name, Period.Of(context.Get(s_period)), context.Get(s_countFailures));
+        var job = new OncePerPeriod(context, name, Period.Of(context.Get(s_period)));
         return Signals.HandleAsync(signals => job.RunAsync(options, HoldersAsync, signals));
 
         async Task<IEnumerable<string>> HoldersAsync(CancellationToken stop) =>

@@ -26,11 +26,11 @@ internal static class ServeCommand
                 List<string> settings = [];
                 // Without --url or the variable, the service's own settings choose the address.
                 if (
-                    parsed.GetValue(CommonOptions.Url) is not null
+                    parsed.GetValue(CommonOptions.Url) is [_, ..]
                     || Environment.GetEnvironmentVariable(LockServiceOptions.UrlVariable) is { Length: > 0 }
                 )
                 {
-                    Uri url = parsed.GetValue(CommonOptions.Url) ?? new LockServiceOptions().Url;
+                    Uri url = parsed.GetValue(CommonOptions.Url)?.FirstOrDefault() ?? new LockServiceOptions().Url;
                     settings.Add($"--urls={url.GetLeftPart(UriPartial.Authority)}");
                     if (url.AbsolutePath != "/")
                     {

@@ -23,7 +23,7 @@ internal static class StatusCommand
         );
         if (!context.IsJson && status.ZooKeeper.Ensemble.Count > 0)
         {
-            Console.WriteLine();
+            StandardOutput.WriteLine();
             await context.PrintTableAsync(
                 status.ZooKeeper.Ensemble.Select(server => new Row("", [server.Address, server.State])),
                 ["zookeeper server", "state"]

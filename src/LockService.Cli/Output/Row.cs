@@ -27,7 +27,7 @@ internal sealed record Row(string Json, string[] Cells)
             count++;
             if (asJson)
             {
-                Console.WriteLine(row.Json);
+                StandardOutput.WriteLine(row.Json);
             }
             else
             {
@@ -37,7 +37,7 @@ internal sealed record Row(string Json, string[] Cells)
 
         if (!asJson && count > 0)
         {
-            Console.Write(table);
+            StandardOutput.Write(table.ToString());
         }
     }
 }

@@ -30,15 +30,19 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     }
 
     [Fact]
-    public async Task One_of_several_clients_runs_the_command_and_the_others_name_the_period()
+    public async Task One_of_several_clients_runs_the_command_and_the_others_print_only_at_a_terminal()
     {
         (int ExitCode, string Errors)[] servers = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RunAsync("1d", "sleep 0.5")));
 
         string today = Assert.Single(Runs);
-        string done = $"lockctl: {_name} is already done for {today}.";
-        Assert.Equal([(0, ""), (0, done), (0, done)], servers.Order());
+        Assert.Equal([(0, ""), (0, ""), (0, "")], servers);
         CounterReply counter = (await _client.Counters.GetAsync($"{_name}:{today}"))!;
-        Assert.Equal((1, 48), (counter.Value, Math.Round(counter.ExpiresInMs!.Value / 3_600_000.0)));
+        Assert.Equal((1, 30 * 24), (counter.Value, Math.Round(counter.ExpiresInMs!.Value / 3_600_000.0)));
+        await using var terminal = Lockctl.StartCommand(
+            service.Address,
+            [$"TZ={_zones.Today}", "script", "-qec", $"'{Lockctl.Path}' run {_name} --once-per 1d -- false", "/dev/null"]
+        );
+        Assert.Contains($"lockctl: {_name} is already done for {today}.", await terminal.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,7 +106,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     [Fact]
     public async Task Command_that_loses_its_lease_is_not_done()
     {
-        await using Lockctl runner = await StartRunnerAsync(UntilEnd, "--count-failures");
+        await using Lockctl runner = await StartRunnerAsync(UntilEnd);
 
         await _client.Locks.ForceReleaseAsync(_name);
 
@@ -110,11 +114,30 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     }
 
     [Theory]
-    [InlineData("exit 3", 3, true)]
-    [InlineData("kill -9 $$", 137, false)]
-    [InlineData("kill -INT 0", 130, false)] // To the process group, like Ctrl-C.
-    public async Task Count_failures_counts_only_commands_that_were_not_interrupted(string command, int exitCode, bool isDone) =>
-        Assert.Equal((exitCode, isDone), ((await RunAsync("1d", command, "--count-failures")).ExitCode, await IsDoneAsync()));
+    [InlineData("exit 3", 3, "exited with code 3")]
+    [InlineData("kill -9 $$", 137, "was interrupted by signal 9")]
+    [InlineData("kill -INT 0", 130, "was interrupted by signal 2")]
+    [InlineData("kill 0", 143, "was interrupted by SIGTERM, from outside or from its own 'kill 0'")]
+    public async Task Run_that_does_not_count_prints_one_line_and_leaves_the_counter_at_0(string command, int exitCode, string reason)
+    {
+        (int, string) result = await RunAsync("1d", command);
+
+        Assert.Equal((exitCode, $"lockctl: {_name} is not done for {Runs[0]}: the command {reason}."), result);
+        Assert.False(await IsDoneAsync());
+    }
+
+    [Theory]
+    [InlineData("Europe/Pariss", "1d", 125)]
+    [InlineData("CET-1CEST,M3.5.0,M10.5.0/3", "6h", 125)]
+    [InlineData("Europe/Pariss", "1h", 0)]
+    [InlineData("UTC", "1d", 0)]
+    [InlineData(":/usr/share/zoneinfo/UTC", "1d", 0)]
+    public async Task Unknown_time_zone_is_an_error_for_periods_of_local_time(string zone, string period, int exitCode)
+    {
+        await using var lockctl = Lockctl.Start(service.Address, [$"TZ={zone}"], Arguments(period, "true"));
+
+        Assert.Equal((exitCode, exitCode == 0), (await lockctl.EndAsync(), Runs.Length == 1));
+    }
 
     [Theory]
     [InlineData("1s")]
@@ -135,7 +158,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     public async Task Invalid_period_or_option_combination_is_rejected(string period, params string[] options) =>
         Assert.Equal(125, (await RunAsync(period, "true", options)).ExitCode);
 
-    private async Task<bool> IsDoneAsync() => await _client.Counters.GetAsync($"{_name}:{Runs[0]}") is not null;
+    private async Task<bool> IsDoneAsync() => (await _client.Counters.GetAsync($"{_name}:{Runs[0]}"))!.Value > 0;
 
     private async Task<(int ExitCode, string Errors)> RunAsync(string period, string command, params string[] options)
     {

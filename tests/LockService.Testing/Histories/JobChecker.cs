@@ -18,6 +18,9 @@ public sealed record JobCaller
     /// <summary>The name of the period for which the process ran or skipped the job; null if it did neither.</summary>
     public string? Period { get; init; }
 
+    /// <summary>If set, the process did not name its period, which is one from <see cref="Period"/> to this one. Names sort by time.</summary>
+    public string? LastPeriod { get; init; }
+
     /// <summary>When the job was observed running in this process, or null if it did not run.</summary>
     public (TimeSpan From, TimeSpan To)? Work { get; init; }
 
@@ -27,7 +30,7 @@ public sealed record JobCaller
     /// <summary>The process's exit code, or null if it was killed.</summary>
     public int? ExitCode { get; init; }
 
-    /// <summary>Whether the process reported that the job was already done.</summary>
+    /// <summary>Whether the process treated the job as already done.</summary>
     public bool IsSkipped { get; init; }
 
     /// <inheritdoc/>
@@ -73,7 +76,8 @@ public static class JobChecker
             violations.AddRange(
                 from one in job
                 where
-                    one.IsSkipped && !runs.Any(run => run.IsDone && run.Period == one.Period && run.Work!.Value.To <= one.Ended + tolerance)
+                    one.IsSkipped
+                    && !runs.Any(run => run.IsDone && MayBeFor(one, run.Period) && run.Work!.Value.To <= one.Ended + tolerance)
                 select $"The job was skipped although no run had completed for its period: {one}."
             );
         }
@@ -99,6 +103,9 @@ public static class JobChecker
             }
         );
     }
+
+    private static bool MayBeFor(JobCaller caller, string? period) =>
+        string.CompareOrdinal(caller.Period, period) <= 0 && string.CompareOrdinal(period, caller.LastPeriod ?? caller.Period) <= 0;
 
     /// <summary>Whether the process completed the job and reported it, so that the job must not run again in this period.</summary>
     private static bool IsSettled(JobCaller caller) => caller is { ExitCode: 0, IsDone: true };

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using LockService.Testing;
 using LockService.Testing.Histories;
 using LockService.Verification.Tests.Faults.Clusters;
@@ -14,7 +13,7 @@ namespace LockService.Verification.Tests.Faults.Workloads;
 /// for each other; with a large one, the job has finished when the next machine tries it. Some jobs fail, and some <c>lockctl</c> processes
 /// are killed at random moments.
 /// </summary>
-internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start, int seed) : IWorkload
+internal sealed class JobFaultWorkload(FaultCluster cluster, long start, int seed) : IWorkload
 {
     private const int Machines = FaultCluster.Size;
     private const int Killed = 128 + 9;
@@ -123,6 +122,7 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         string ending = random.Next(5) == 0 ? "fail" : "succeed";
         TimeSpan untilKilled = random.Next(4) == 0 ? Nemesis.Between(random, 0.2, 4) : Timeout.InfiniteTimeSpan;
         TimeSpan invoked = Now;
+        string firstPeriod = CurrentPeriod(period, clockLag);
         await using Lockctl lockctl = Lockctl.Start(
             new Uri($"http://127.0.0.1:{cluster.Instances[machine].Front.Port}"),
             WallClock.OffBy(-clockLag),
@@ -136,7 +136,6 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
 
         int exitCode = await exit;
         WallClock.CleanUp(lockctl.Id);
-        Match skipped = AlreadyDone().Match(exitCode == Killed ? "" : await lockctl.Errors);
         return (
             id,
             new JobCaller
@@ -144,10 +143,10 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
                 Job = job,
                 Invoked = invoked,
                 Ended = Now,
-                Remembered = 2 * period,
+                Remembered = 30 * period,
                 ExitCode = exitCode == Killed ? null : exitCode,
-                IsSkipped = skipped.Success,
-                Period = skipped.Success ? skipped.Groups["period"].Value : null,
+                Period = firstPeriod,
+                LastPeriod = CurrentPeriod(period, clockLag),
             }
         );
     }
@@ -156,18 +155,26 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     {
         string[][] notes = [.. _notes[id].Select(line => line.Split(' '))];
         return notes.Length == 0
-            ? caller
+            ? caller with
+            {
+                IsSkipped = caller.ExitCode == 0,
+            }
             : caller with
             {
                 Work = (Uptime(notes[0][1]) - _sinceBoot, Uptime(notes[^1][1]) - _sinceBoot),
                 IsDone = notes[^1][2] == "done",
                 Period = notes[0][3],
+                LastPeriod = null,
             };
     }
 
     /// <summary>Parses an uptime in the format of <c>/proc/uptime</c>.</summary>
     private static TimeSpan Uptime(string text) => TimeSpan.FromSeconds(double.Parse(text.Split(' ')[0], CultureInfo.InvariantCulture));
 
-    [GeneratedRegex(@" is already done for (?<period>\S+)\.$", RegexOptions.Multiline)]
-    private static partial Regex AlreadyDone();
+    /// <summary>Names the period on a machine's clock, because <c>lockctl</c> prints nothing when it skips the job.</summary>
+    private static string CurrentPeriod(TimeSpan period, TimeSpan clockLag)
+    {
+        DateTime now = TimeProvider.System.GetUtcNow().UtcDateTime - clockLag;
+        return $"{now.AddTicks(-(now.Ticks % period.Ticks)):s}Z";
+    }
 }
