@@ -1,5 +1,4 @@
 using System.Text;
-using LockService.Cli.Jobs;
 using LockService.Client;
 using LockService.Contracts;
 using Microsoft.Extensions.Logging;
@@ -45,7 +44,7 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
         byte[] bytes = Encoding.UTF8.GetBytes(line);
         fixed (byte* start = bytes)
         {
-            Posix.Write(2, start, bytes.Length);
+            _ = StandardOutput.WriteDescriptor(2, start, bytes.Length);
         }
     }
 }

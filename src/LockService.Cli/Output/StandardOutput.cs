@@ -86,7 +86,7 @@ internal static unsafe partial class StandardOutput
             : new IOException($"could not write to standard output: {Marshal.GetPInvokeErrorMessage(error)}");
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    private static partial nint WriteDescriptor(int descriptor, byte* data, nint length);
+    internal static partial nint WriteDescriptor(int descriptor, byte* data, nint length);
 
     [LibraryImport("libc", EntryPoint = "poll")]
     private static partial int Poll(PollEntry* entries, nuint count, int milliseconds);
