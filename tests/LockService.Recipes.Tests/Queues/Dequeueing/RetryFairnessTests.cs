@@ -117,8 +117,10 @@ public sealed class RetryFairnessTests
             VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(10);
             await using Coordination distant = cluster.StartWithoutSweeps(network: network);
-            LeasedMessage message = Assert.Single(await TakeAsync(distant.Queues, 1));
-            foreach (int expected in (int[])[1, 0, 2, 0, 3])
+
+            // A new instance spends some round trips on finding the directories of both kinds of message, and on opening its pipelines.
+            LeasedMessage message = (await TakeAsync(distant.Queues, 2))[0];
+            foreach (int expected in (int[])[0, 2, 0, 3])
             {
                 await other.Queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, default);
                 (TimeSpan began, long received) = (cluster.Now, network.BytesReceived);
@@ -126,12 +128,12 @@ public sealed class RetryFairnessTests
                 message = Assert.Single(await TakeAsync(distant.Queues, 1));
 
                 Assert.Equal(expected, TestMessages.Number(message));
-                Assert.InRange((cluster.Now - began) / (2 * network.Latency), 1, 12);
+                Assert.InRange((cluster.Now - began) / (2 * network.Latency), 1, 11);
                 Assert.InRange(network.BytesReceived - received, 1, 200_000);
             }
 
             // The other instance made all of the retries ready, which are more than it caches.
-            int left = retries + 2;
+            int left = retries + 1;
             while (await TakeAsync(other.Queues, 90) is { Count: > 0 } taken)
             {
                 left -= taken.Count;
