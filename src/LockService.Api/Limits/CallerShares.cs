@@ -58,9 +58,11 @@ internal sealed class CallerShares(
             unread.Require(CallerAddress.NameOf(context), percent);
         }
 
-        if (connection is not null)
+        // A request that fails authentication leaves its connection as it is. A principal could otherwise move its connections to the
+        // share of its address, and open as many again.
+        if (connection is not null && (isKnown || !_requiresAuthentication))
         {
-            Use(connection, context, isAdmitted: isKnown || !_requiresAuthentication, percent);
+            Use(connection, context, percent);
         }
 
         Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
@@ -77,7 +79,7 @@ internal sealed class CallerShares(
         }
     }
 
-    private void Use(ClientConnection connection, HttpContext context, bool isAdmitted, int percent)
+    private void Use(ClientConnection connection, HttpContext context, int percent)
     {
         try
         {
@@ -88,10 +90,7 @@ internal sealed class CallerShares(
                 connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(limits.MaxConnections, percent));
             }
 
-            if (isAdmitted)
-            {
-                connection.Admit();
-            }
+            connection.Admit();
         }
         catch (ProblemException)
         {

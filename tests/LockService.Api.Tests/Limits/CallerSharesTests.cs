@@ -199,6 +199,24 @@ public sealed class CallerSharesTests
         File.Delete(principals);
     }
 
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Request_without_a_key_does_not_take_a_connection_out_of_its_principals_quota()
+    {
+        string[] printed = (await ServiceCommand.RunAsync([], "new-key", "alice")).Output.Split('\n');
+        (string, string) key = ("Authorization", $"Bearer {printed[0]}");
+        string principals = Path.GetTempFileName();
+        await File.WriteAllTextAsync(principals, $$"""{"principals":[{{printed[1]}}]}""");
+        await using StandaloneService service = await StandaloneService.StartAsync("MaxConnections=2", "PrincipalSharePercent=50", $"KeyFile={principals}");
+        Assert.NotEqual(HttpStatusCode.TooManyRequests, (await service.Caller.GetAsync("/v1/status", key)).Status);
+
+        (await service.Caller.GetAsync("/v1/locks/a")).Expect(401);
+
+        using var second = new TcpClient();
+        Assert.StartsWith("HTTP/1.1 429", await AskAsync(second, service.Process.Address, key), StringComparison.Ordinal);
+        File.Delete(principals);
+    }
+
     private static async Task<HttpStatusCode[]> AskOftenAsync(Caller caller, string method, string path) =>
         await Task.WhenAll(
             Enumerable
