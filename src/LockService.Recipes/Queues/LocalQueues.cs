@@ -23,7 +23,8 @@ internal sealed class LocalQueues(
 )
 {
     /// <summary>
-    /// When this many queues are held in memory, the idle ones are evicted. That loses nothing, because their state is only a cache.
+    /// When this many queues are held in memory, the idle ones are evicted. Their state is a cache, except for whether a retry or a
+    /// first delivery is next, so an eviction only restarts that alternation.
     /// </summary>
     private const int MaxIdle = 10_000;
 

@@ -207,7 +207,11 @@ public sealed class CallerSharesTests
         (string, string) key = ("Authorization", $"Bearer {printed[0]}");
         string principals = Path.GetTempFileName();
         await File.WriteAllTextAsync(principals, $$"""{"principals":[{{printed[1]}}]}""");
-        await using StandaloneService service = await StandaloneService.StartAsync("MaxConnections=2", "PrincipalSharePercent=50", $"KeyFile={principals}");
+        await using StandaloneService service = await StandaloneService.StartAsync(
+            "MaxConnections=2",
+            "PrincipalSharePercent=50",
+            $"KeyFile={principals}"
+        );
         Assert.NotEqual(HttpStatusCode.TooManyRequests, (await service.Caller.GetAsync("/v1/status", key)).Status);
 
         (await service.Caller.GetAsync("/v1/locks/a")).Expect(401);

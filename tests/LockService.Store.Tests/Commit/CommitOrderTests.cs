@@ -71,6 +71,42 @@ public sealed class CommitOrderTests
             Assert.Equal(Enumerable.Range(0, 4).Select(i => i == winner), results.Select(result => result.Committed));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Writes_to_a_queue_that_commit_after_their_deadline_lose_and_duplicate_no_message(bool losesConnection) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            TimeSpan minute = TimeSpan.FromMinutes(1);
+            await using Coordination instance = cluster.StartWithoutSweeps(
+                options => options with { StoreDeadline = TimeSpan.FromSeconds(0.5) },
+                network
+            );
+            QueueRecipe queues = instance.Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(0, 1), default);
+            LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, minute, default));
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(i => instance.Get<CommitPipelines>().CommitAsync(Creation($"/{i}"), default)));
+            network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(0.8));
+            Task enqueue = queues.EnqueueAsync("q", TestMessages.Bodies(2), default);
+            Task nack = queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, default);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => enqueue);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => nack);
+
+            Task next = queues.EnqueueAsync("q", TestMessages.Bodies(3), default);
+            if (losesConnection)
+            {
+                network.Cut();
+            }
+
+            await next;
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            Assert.Equal(
+                [0, 1, 2, 3],
+                (await queues.DequeueAsync("q", 9, TimeSpan.Zero, minute, default)).Select(TestMessages.Number).Order()
+            );
+        });
+
     [Fact]
     public Task Writes_of_64_clients_are_still_batched() =>
         Scenario.RunAsync(async cluster =>

@@ -27,12 +27,14 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// <item>The window is less fresh than the requests need (<see cref="WindowFreshness"/>), or has been reset. It is <em>refreshed</em>.</item>
 /// <item>The window has run out of messages, but the queue has more. The next segment is <em>loaded</em>.</item>
 /// <item>A write conflicted. The cached messages are <em>reloaded</em>, or the window is reset.</item>
+/// <item>A quota rejected a write. The loop reads which quota the queue is entitled to.</item>
 /// </list>
+/// <para>The window is reset after a failed write that a reload cannot fix, at the start of a turn, and about every 30 s.</para>
 /// <para>
 /// Threading: the loop runs while there are requests, and owns the window. Other threads add requests, and post updates to
 /// the inbox. Invariant: a request gets an empty result only after a linearizable read that began after it arrived. The loop cannot
-/// spin forever: every iteration completes a request, loads a segment, waits, or is a retry, and each retry first fails the requests that
-/// are past their deadline.
+/// spin forever: every iteration completes a request, loads a segment, waits, or repeats a failed write, and before that it fails the
+/// requests that are past their deadline.
 /// </para>
 /// </remarks>
 internal sealed class DequeueLoop(
@@ -95,7 +97,10 @@ internal sealed class DequeueLoop(
         /// <summary>Nothing. That is enough while the watcher reports changes, because the write has order checks.</summary>
         Cached,
 
-        /// <summary>The tail and the returns znode. Needed if the queue was not being watched, or a watch event may be late.</summary>
+        /// <summary>
+        /// The znodes that change with every enqueue (the tail) and with every returned message. Needed if the queue was not being watched,
+        /// or a watch event may be late.
+        /// </summary>
         Refreshed,
 
         /// <summary>The same, after a sync. Needed for an empty result, and instead of order checks while those keep failing.</summary>
@@ -217,7 +222,7 @@ internal sealed class DequeueLoop(
     }
 
     /// <summary>Finds the first ready messages, assigns them to the requests and leases them. Starts again after a failed write.</summary>
-    /// <returns>False if no ready message is left.</returns>
+    /// <returns>False if no ready message is left for the requests that are still pending.</returns>
     private async Task<bool> TakeAsync(List<PendingDequeue> requests, WindowFreshness needed)
     {
         _freshness = WindowFreshness.Cached;
