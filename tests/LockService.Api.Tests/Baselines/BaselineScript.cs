@@ -214,7 +214,10 @@ internal sealed class BaselineScript(Caller caller)
             }
         );
         await NowAsync($"POST {Queue}/enqueue", new { body = "returned" });
+        string[] returned = LeasesOf(await NowAsync($"POST {Queue}/dequeue", dequeue));
+        await NowAsync($"POST {Queue}/enqueue", new { body = "retryable" });
         await FailNextMessageAsync();
+        await NowAsync($"POST {Queue}/nack", new { leaseIds = returned, outcome = "released" });
         await NowAsync($"POST {Queue}/enqueue", new { body = "blocked", groupId = "g" });
         await NowAsync($"POST {Queue}/enqueue", new { body = "delayed", delayMs = HourMs });
         await NowAndRetryAsync(
