@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lockservice import AsyncClient, Client, Unavailable
+from lockservice._http.call_limit import CallLimit
 from lockservice.testing import LocalService
 
 from .support import TIMEOUT, FaultyProxy, async_test, eventually, run_program
@@ -25,7 +26,9 @@ def test_burst_leaves_files_for_the_application(service: LocalService, call: str
     program = f"""
         import asyncio, os, resource, lockservice
         resource.setrlimit(resource.RLIMIT_NOFILE, ({files}, {files}))
-        client = lockservice.AsyncClient()
+        # On a slow machine, heartbeats and the retry timeout would admit more waits.
+        lockservice._http.retry.Retry.on_heartbeat = lambda _: None
+        client = lockservice.AsyncClient(retry_timeout=600)
         queue = client.queue("burst")
 
         async def call(n):
@@ -65,6 +68,23 @@ async def test_queued_call_can_be_cancelled_and_does_not_delay_a_release(client:
         proxy.holds_responses = False
         await asyncio.gather(release, *calls)
     assert client.counter("queued").get().value == 65
+
+
+@pytest.mark.parametrize("operation", ["release", "ack", "publish"])
+@async_test
+async def test_write_that_ends_a_lease_does_not_queue_behind_a_burst(service: LocalService, operation: str) -> None:
+    async with AsyncClient(service.url) as client:
+        name = f"overtaking-{operation}"
+        await client.queue(name).enqueue("x")
+        [message] = await client.queue(name).dequeue(lease=3600)
+        lease, turn = await client.lock(name, ttl=3600).acquire(), await client.once(name).acquire()
+        client._session.transport._calls = CallLimit(0)
+        if operation == "release":
+            await client.transaction([{"release": {"leaseId": lease.lease_id}}])
+        elif operation == "ack":
+            await client.transaction([{"ack": {"queue": name, "leaseIds": [message.lease_id]}}])
+        else:
+            await turn.publish(1)
 
 
 @async_test

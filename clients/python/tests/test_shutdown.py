@@ -48,6 +48,82 @@ def test_signal_handler_that_closes_the_client_does_not_wait_for_its_own_thread(
     assert run_program(service.url, program) == (0, "True True\nFalse\n")
 
 
+def test_signal_handler_can_close_the_client_during_a_release(service: LocalService) -> None:
+    program = """
+        import signal, lockservice
+        lockservice._leases.manager._CLOSE_TIMEOUT = 3600
+        client = lockservice.Client()
+        signal.signal(signal.SIGTERM, lambda *_: client.close())
+        pool = client._session.lease_manager._executor
+        start_thread = pool._adjust_thread_count  # Runs under the pool's lock.
+        pool._adjust_thread_count = lambda: (signal.raise_signal(signal.SIGTERM), start_thread())
+        client.lock("signalled-release", ttl=3600).acquire().release()
+        print(lockservice.Client().lock("signalled-release").get().held)
+    """
+    assert run_program(service.url, program) == (0, "False\n")
+
+
+def test_close_returns_although_its_thread_holds_a_lock_that_the_cleanup_needs(service: LocalService) -> None:
+    program = """
+        import lockservice
+        lockservice._leases.manager._CLOSE_TIMEOUT = lockservice._leases.manager._CLOSE_RELEASE_TIMEOUT = 0
+        client = lockservice.Client()
+        with client._session.lease_manager._executor._shutdown_lock:
+            client.close()
+    """
+    assert run_program(service.url, program) == (0, "")
+
+
+def test_close_stops_a_consumer_whose_threads_are_busy(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lockservice._sync.consumer.CANCELLATION_TIME", 0)
+    queue, end_of_test = client.queue("busy-threads"), threading.Event()
+    queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        client.close()
+        end_of_test.wait()
+
+    with ThreadPoolExecutor() as threads:
+        try:
+            with pytest.raises(RuntimeError, match="closed"):
+                threads.submit(queue.consume, handle, shutdown_timeout=0).result(TIMEOUT)
+        finally:
+            end_of_test.set()
+
+
+@async_test
+async def test_close_stops_a_consumer_whose_tasks_are_busy(client: Client, service: LocalService) -> None:
+    queue, started = client.queue("busy-tasks"), asyncio.Event()
+    queue.enqueue("x")
+
+    async def handle(message: Message) -> None:
+        started.set()
+        await asyncio.Event().wait()
+
+    async with AsyncClient(service.url) as closing:
+        consumer = asyncio.create_task(closing.queue(queue.name).consume(handle, lease=3600, shutdown_timeout=0))
+        await started.wait()
+    with pytest.raises(RuntimeError, match="closed"):
+        await consumer
+    eventually(lambda: queue.get().ready == 1)
+
+
+@async_test
+async def test_close_completes_the_ack_of_a_finished_handler(client: Client, service: LocalService) -> None:
+    queue, finished = client.queue("closed-under-ack"), asyncio.Event()
+    queue.enqueue("x")
+
+    async def handle(message: Message) -> None:
+        finished.set()
+
+    async with AsyncClient(service.url) as closing:
+        consumer = asyncio.create_task(closing.queue(queue.name).consume(handle, lease=3600))
+        await finished.wait()
+    with pytest.raises(RuntimeError, match="closed"):
+        await consumer
+    assert not queue.messages()
+
+
 def test_close_stops_a_handler_and_waits_until_its_message_is_returned(
     client: Client, service: LocalService, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:

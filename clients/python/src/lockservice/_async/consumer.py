@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from .._callbacks import exit_forked_child
 from .._leases.message import Message
 from .deliveries import CANCELLATION_TIME, AsyncDeliveries, ends_consumer
-from .runtime import TaskInterrupt, call, on_stop
+from .runtime import TaskInterrupt, call, on_stop, on_this_loop
 
 
 class AsyncConsumer:
@@ -52,8 +52,10 @@ class AsyncConsumer:
             raise self._fatal
 
     async def _fill_free_slots(self) -> None:
-        if len(self._running) >= self._concurrency:
-            await asyncio.wait(self._running, return_when=asyncio.FIRST_COMPLETED)
+        if len(self._running) >= self._concurrency and not self._deliveries.client_closed.is_cancelled:
+            closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+            with self._deliveries.client_closed.on_cancel(on_this_loop(closed.cancel)):
+                await asyncio.wait([closed, *self._running], return_when=asyncio.FIRST_COMPLETED)
             return
         for message in await self._deliveries.poll(self._concurrency - len(self._running)):
             task = asyncio.create_task(self._handle(message))

@@ -46,6 +46,8 @@ class AsyncDeliveries:
         self._lease_manager = queue._session.lease_manager
         self._renewer = self._lease_manager.message_renewer(queue._path(), to_ms(self._lease))
         self._stopped_at = math.inf
+        self.client_closed = queue._session.transport.closed
+        """Once this is cancelled, ``poll`` raises ``RuntimeError``."""
 
     def begin_stopping(self) -> None:
         """Limits the retries of every ack and nack, including those in flight. Any thread may call this."""
@@ -132,6 +134,10 @@ class AsyncDeliveries:
                 await self._queue._session.send(request)
             except ServiceError as error:
                 _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
+            except RuntimeError:
+                if not self.client_closed.is_cancelled:
+                    raise
+                self._lease_manager.resend(request)
             self._stop_renewing(message)
         self._lease_manager.end_work(message._state)
 

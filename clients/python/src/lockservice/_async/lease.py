@@ -97,11 +97,17 @@ class AsyncLease:
 
         It raises no service errors: if the service is unavailable, a warning is logged and the lease expires.
         """
-        await wait_for_cleanup(self._session.lease_manager.release(self._state))
+        # The release counts as work, so that a signal handler that interrupts it does not wait for it in close().
+        lease_manager = self._session.lease_manager
+        try:
+            lease_manager.begin_work(self._state, current_caller())
+            await wait_for_cleanup(lease_manager.release(self._state))
+        finally:
+            lease_manager.end_work(self._state)
 
     async def __aenter__(self: LeaseT) -> LeaseT:
         if not self._session.lease_manager.begin_work(self._state, current_caller()):
-            await self._end_work()
+            await self.release()
             raise RuntimeError("The client is closed.")
         self._block.enter_context(interrupt_on_loss(self._state))
         return self
@@ -110,15 +116,9 @@ class AsyncLease:
         try:
             self._block.__exit__(error_type, error, traceback)
         finally:
-            await self._end_work()
+            await self.release()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
             raise self._state.loss()
-
-    async def _end_work(self) -> None:
-        try:
-            await self.release()
-        finally:
-            self._session.lease_manager.end_work(self._state)
 
 
 class AsyncAcquirable(AsyncResource, Generic[LeaseT]):

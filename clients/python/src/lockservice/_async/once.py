@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from .._clock import Duration
@@ -34,7 +35,7 @@ class AsyncTurn(AsyncLease):
         """
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
-        request = keyed_request("PUT", self._resource._path(), body)
+        request = replace(keyed_request("PUT", self._resource._path(), body), serves_leases=True)
         with self._state.pending_release():
             try:
                 await self._session.send(request)

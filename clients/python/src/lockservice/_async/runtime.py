@@ -22,13 +22,16 @@ def current_caller() -> object:
     return asyncio.current_task()
 
 
-async def wait_for_cleanup(cleanup: Future[None] | None) -> None:
-    """Cancelling the caller ends the wait, but not the cleanup."""
+async def wait_for_cleanup(cleanup: Future[None] | None, timeout: float | None = None) -> None:
+    """The timeout or a cancellation ends the wait, but not the cleanup."""
     if cleanup is not None:
         finished = asyncio.Event()
-        notify = _on_this_loop(finished.set)
+        notify = on_this_loop(finished.set)
         cleanup.add_done_callback(lambda _: notify())
+        timer = None if timeout is None else asyncio.get_running_loop().call_later(timeout, finished.set)
         await finished.wait()
+        if timer:
+            timer.cancel()
 
 
 def check_callback(function: object) -> None:
@@ -62,7 +65,7 @@ class AsyncLostEvent:
 
     async def wait(self) -> bool:
         lost = asyncio.Event()
-        with self._event.listening(_on_this_loop(lost.set)):
+        with self._event.listening(on_this_loop(lost.set)):
             return await lost.wait()
 
 
@@ -73,7 +76,7 @@ def lost_event(state: LeaseState) -> AsyncLostEvent:
 @contextlib.contextmanager
 def interrupt_on_loss(state: LeaseState) -> Iterator[None]:
     """Cancels the current task when the lease is lost, and raises ``LeaseLost`` instead, like ``asyncio.timeout``."""
-    with TaskInterrupt() as interrupt, state.lost.listening(_on_this_loop(interrupt.trigger)):
+    with TaskInterrupt() as interrupt, state.lost.listening(on_this_loop(interrupt.trigger)):
         yield
     if interrupt.was_caught:
         raise state.loss()
@@ -127,7 +130,7 @@ def on_stop(stop: asyncio.Event | None, callback: Callable[[], object]) -> Itera
         watcher.cancel()
 
 
-def _on_this_loop(callback: Callable[[], object]) -> Callable[[], None]:
+def on_this_loop(callback: Callable[[], object]) -> Callable[[], None]:
     """Returns a function with which any thread can run ``callback`` on the running event loop.
 
     If another task of this loop calls the function, ``callback`` runs at once. So a block does not resume

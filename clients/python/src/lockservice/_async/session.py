@@ -135,7 +135,7 @@ class AsyncSession:
             await self.transport.close()
         finally:
             cleanup = self.lease_manager.close(current_caller())
-        await wait_for_cleanup(cleanup)
+        await wait_for_cleanup(cleanup, self.lease_manager.max_close_wait)
 
     def _of_this_process(self) -> tuple[AsyncTransport, LeaseManager]:
         pid = os.getpid()

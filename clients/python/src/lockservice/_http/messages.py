@@ -39,7 +39,8 @@ class Request:
     """Whether a duplicate does no harm, so that retries may continue after the service has forgotten the key."""
     ends_leases: bool = False
     """Whether the request only ends leases. If an attempt was applied, its retry finds that they have ended."""
-    renews_leases: bool = False
+    serves_leases: bool = False
+    """Whether the request renews leases or may end them, so that it must not queue behind ordinary calls."""
 
     def __repr__(self) -> str:
         return f"{self.method} {self.path.partition('?')[0]}"
@@ -113,12 +114,12 @@ def json_request(method: str, path: str, body: object = None, wait: float = 0) -
 
 def renewing_request(path: str, body: object) -> Request:
     """Builds a renewal of leases, or an extension of messages' leases."""
-    return replace(json_request("POST", path, body), renews_leases=True)
+    return replace(json_request("POST", path, body), serves_leases=True)
 
 
 def ending_request(path: str, body: object) -> Request:
     """Builds a release, ack or nack. It needs no idempotency key, because a lease id is never reused."""
-    return replace(json_request("POST", path, body), ends_leases=True)
+    return replace(json_request("POST", path, body), ends_leases=True, serves_leases=True)
 
 
 def keyed_request(

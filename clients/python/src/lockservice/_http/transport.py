@@ -43,13 +43,13 @@ class _BaseTransport:
         self.retry_timeout = retry_timeout
         self._endpoints = endpoints
         self._credentials = endpoints.credentials
-        self._closed = CancelToken()
+        self.closed = CancelToken()
         self._calls = CallLimit(MAX_CALLS)
         self._holder_calls = CallLimit(MAX_CALLS)
         self._new_waits = CallLimit(MAX_NEW_WAITS)
 
     def _limit_for(self, request: Request) -> CallLimit:
-        if request.ends_leases or request.renews_leases:
+        if request.serves_leases:
             return self._holder_calls
         return self._new_waits if request.wait else self._calls
 
@@ -98,7 +98,7 @@ class _BaseTransport:
         raise error
 
     def _check_open(self) -> None:
-        if self._closed.is_cancelled:
+        if self.closed.is_cancelled:
             raise RuntimeError("The client is closed.")
 
 
@@ -117,7 +117,7 @@ class Transport(_BaseTransport):
         limit, wake = self._limit_for(request), functools.partial(wakeups.put, None)
         with self._retrying(request, timeout, on_abandoned, wake) as retry:
             if not limit.enter(wake):
-                with current_token().on_cancel(wake), self._closed.on_cancel(wake):
+                with current_token().on_cancel(wake), self.closed.on_cancel(wake):
                     wakeups.get()
                 current_token().raise_if_cancelled()
                 self._check_open()
@@ -161,7 +161,7 @@ class Transport(_BaseTransport):
 
     def close(self) -> None:
         """Aborts the requests in flight and closes all connections."""
-        self._closed.cancel()
+        self.closed.cancel()
         self.close_idle_connections()
 
     def close_idle_connections(self) -> None:
@@ -206,7 +206,7 @@ class Transport(_BaseTransport):
             connection = Connection(endpoint, credential.tls)
         is_reusable = False
         try:
-            with token.on_cancel(connection.abort), self._closed.on_cancel(connection.abort):  # noqa: SIM117
+            with token.on_cancel(connection.abort), self.closed.on_cancel(connection.abort):  # noqa: SIM117
                 with connection.translating_errors():
                     yield connection
             is_reusable = True
@@ -215,7 +215,7 @@ class Transport(_BaseTransport):
             is_reusable = 400 <= error.status < 500
             raise
         finally:
-            is_cancelled = token.is_cancelled or self._closed.is_cancelled
+            is_cancelled = token.is_cancelled or self.closed.is_cancelled
             if is_reusable and not is_cancelled and len(idle) < MAX_CALLS:
                 idle.append(connection)
             else:
@@ -247,7 +247,7 @@ class AsyncTransport(_BaseTransport):
 
         with self._retrying(request, timeout, on_abandoned, wake) as retry:
             if not limit.enter(wake):
-                with self._closed.on_cancel(wake):
+                with self.closed.on_cancel(wake):
                     await woken.wait()
                 self._check_open()
                 retry.leave_queue(limit.responded_at, limit.failure)
@@ -282,7 +282,7 @@ class AsyncTransport(_BaseTransport):
 
     async def close(self) -> None:
         """Aborts the requests in flight and closes all connections."""
-        self._closed.cancel()
+        self.closed.cancel()
         loop = asyncio.get_running_loop()
         if tasks := [task for task in self._tasks.copy() if task.get_loop() is loop]:
             await asyncio.wait(tasks)
@@ -375,7 +375,7 @@ class AsyncTransport(_BaseTransport):
                     connection.loop.call_soon_threadsafe(task.cancel)
 
         try:
-            with self._closed.on_cancel(abort), connection.translating_errors():
+            with self.closed.on_cancel(abort), connection.translating_errors():
                 yield task
         finally:
             abort()

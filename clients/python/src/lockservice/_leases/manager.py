@@ -33,6 +33,8 @@ The limit is short because an undo is optional: without it, the unused lease sim
 _WATCH_RETRY_DELAY = 300.0
 _CLOSE_TIMEOUT = 5.0
 """The seconds for which closing waits for the work that runs under leases."""
+_CLOSE_RELEASE_TIMEOUT = 15.0
+"""The further seconds for which it waits for the releases. They outlast one silent instance."""
 _CLOSE_POLL_INTERVAL = 0.01
 
 
@@ -53,6 +55,8 @@ class LeaseManager:
         """The leases of running blocks and message handlers, each with its thread or task."""
         self._closing: Future[None] = Future()
         self.is_closed = False
+        self.max_close_wait = _CLOSE_TIMEOUT + _CLOSE_RELEASE_TIMEOUT
+        """A signal handler that closes the client may have interrupted the holder of a lock that the cleanup needs."""
 
     def keep(self, lease: LeaseState) -> None:
         self._renewer.add(lease)
@@ -125,6 +129,10 @@ class LeaseManager:
         """Makes messages available again without a backoff, in the background."""
         self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
 
+    def resend(self, request: Request) -> None:
+        """Completes an ack or nack that closing the client has aborted, in the background."""
+        self._in_background(lambda: self._transport.send(request, timeout=self._undo_timeout))
+
     def message_renewer(self, queue_path: str, lease_ms: int) -> Renewer:
         def extend(lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
             request = renewing_request(f"{queue_path}/extend", {"leaseIds": lease_ids, "leaseMs": lease_ms})
@@ -173,7 +181,7 @@ class LeaseManager:
         if not self._work:
             self._executor.shutdown(wait=False)
 
-    def _in_background(self, cleanup: Callable[[], None]) -> Future[None] | None:
+    def _in_background(self, cleanup: Callable[[], object]) -> Future[None] | None:
         def run() -> None:
             try:
                 cleanup()

@@ -8,6 +8,7 @@ import math
 import os
 import ssl
 from collections.abc import Generator, Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Literal, TypeVar
 
 from .. import models
@@ -109,8 +110,9 @@ class Client:
         """Reports this process's leases as lost, and ends them. Pending and later calls raise ``RuntimeError``.
 
         The lease of a ``with`` block, a function or a message handler is renewed until that work has ended, and is
-        released then. Other leases are released at once. This method waits up to 5 s for the work, and then for the
-        releases. If the work itself calls it, or a signal handler on the work's thread, it waits for neither.
+        released then. Other leases are released at once. This method waits up to 5 s for the work, and up to 20 s in
+        all for the releases, which then continue in the background. It does not wait if the work itself calls it, or a
+        signal handler that has interrupted the work or a release.
         """
         self._session.close()
 
@@ -257,7 +259,9 @@ class Client:
         .. note:: Preview: this API may change in a minor release.
         """
         request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
-        with self._session.lease_manager.ending(_ended_lease_ids([*then, *otherwise])) as ended:
+        lease_ids = _ended_lease_ids([*then, *otherwise])
+        request = replace(request, serves_leases=bool(lease_ids))
+        with self._session.lease_manager.ending(lease_ids) as ended:
             result = parse(models.TransactionResult, self._session.send(request))
             ended.extend(_ended_lease_ids(then if result.succeeded else otherwise))
         return result

@@ -42,8 +42,9 @@ class Consumer:
         check_stop(stop)
         context = contextvars.copy_context()
         reporting_stop = self._stopping.on_cancel(self._on_stop)
+        reporting_close = self._deliveries.client_closed.on_cancel(self._on_stop)
         try:
-            with reporting_stop, self._stopping.linked_to(stop), self._stopping.applied():
+            with reporting_stop, reporting_close, self._stopping.linked_to(stop), self._stopping.applied():
                 while not self._stopping.is_cancelled and not (stop and stop.is_set()):
                     self._fill_free_slots(context)
         finally:
@@ -53,7 +54,7 @@ class Consumer:
             raise self._fatal
 
     def _on_stop(self) -> None:
-        """While all handler slots are busy, the calling thread is blocked and does not notice a stop request."""
+        """While all handler slots are busy, the calling thread is blocked and does not notice a stop or a close."""
         self._deliveries.begin_stopping()
         self._finished.put(None)
 

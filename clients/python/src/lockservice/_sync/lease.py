@@ -98,11 +98,17 @@ class Lease:
 
         It raises no service errors: if the service is unavailable, a warning is logged and the lease expires.
         """
-        wait_for_cleanup(self._session.lease_manager.release(self._state))
+        # The release counts as work, so that a signal handler that interrupts it does not wait for it in close().
+        lease_manager = self._session.lease_manager
+        try:
+            lease_manager.begin_work(self._state, current_caller())
+            wait_for_cleanup(lease_manager.release(self._state))
+        finally:
+            lease_manager.end_work(self._state)
 
     def __enter__(self: LeaseT) -> LeaseT:
         if not self._session.lease_manager.begin_work(self._state, current_caller()):
-            self._end_work()
+            self.release()
             raise RuntimeError("The client is closed.")
         self._block.enter_context(interrupt_on_loss(self._state))
         return self
@@ -111,15 +117,9 @@ class Lease:
         try:
             self._block.__exit__(error_type, error, traceback)
         finally:
-            self._end_work()
+            self.release()
         if error is None and self._state.lost.is_set() and not self._state.is_inherited:
             raise self._state.loss()
-
-    def _end_work(self) -> None:
-        try:
-            self.release()
-        finally:
-            self._session.lease_manager.end_work(self._state)
 
 
 class Acquirable(Resource, Generic[LeaseT]):

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from .._clock import Duration
@@ -35,7 +36,7 @@ class Turn(Lease):
         """
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
-        request = keyed_request("PUT", self._resource._path(), body)
+        request = replace(keyed_request("PUT", self._resource._path(), body), serves_leases=True)
         with self._state.pending_release():
             try:
                 self._session.send(request)

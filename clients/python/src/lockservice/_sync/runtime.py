@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import inspect
 import threading
@@ -26,10 +27,11 @@ def current_caller() -> object:
     return threading.get_ident()
 
 
-def wait_for_cleanup(cleanup: Future[None] | None) -> None:
-    """``KeyboardInterrupt`` ends the wait, but not the cleanup."""
+def wait_for_cleanup(cleanup: Future[None] | None, timeout: float | None = None) -> None:
+    """The timeout or ``KeyboardInterrupt`` ends the wait, but not the cleanup."""
     if cleanup is not None:
-        cleanup.result()
+        with contextlib.suppress(concurrent.futures.TimeoutError):
+            cleanup.result(timeout)
 
 
 def check_callback(function: object) -> None:

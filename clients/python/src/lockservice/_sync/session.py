@@ -136,7 +136,7 @@ class Session:
             self.transport.close()
         finally:
             cleanup = self.lease_manager.close(current_caller())
-        wait_for_cleanup(cleanup)
+        wait_for_cleanup(cleanup, self.lease_manager.max_close_wait)
 
     def _of_this_process(self) -> tuple[Transport, LeaseManager]:
         pid = os.getpid()
