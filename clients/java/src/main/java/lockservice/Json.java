@@ -59,12 +59,9 @@ final class Json {
 
     private Converted convert(@Nullable Object value) {
         try {
-            // This also rejects cycles, which withTypeIds would follow forever.
-            String text = mapper.writeValueAsString(value);
             boolean hasDefaultTyping = mapper.getSerializationConfig().getDefaultTyper(null) != null;
-            if ((value instanceof Map || value instanceof Collection) && !hasDefaultTyping) {
-                text = mapper.writeValueAsString(WholeValues.withTypeIds(value));
-            }
+            boolean needsTypeIds = (value instanceof Map || value instanceof Collection) && !hasDefaultTyping;
+            String text = mapper.writeValueAsString(needsTypeIds ? WholeValues.withTypeIds(value) : value);
             if (!UTF_8.newEncoder().canEncode(text)) {
                 throw new IllegalArgumentException("The value has a string with an unpaired surrogate, which is not valid Unicode.");
             }

@@ -13,13 +13,17 @@ import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jetbrains.annotations.Nullable;
 
 /** Handles the values that Jackson would silently write incompletely, and for which it has no option. */
 final class WholeValues {
+    private static final int MAX_DEPTH = 500;
+
     private WholeValues() {}
 
     /** Rejects a class of {@code java.util} that has no serializer. As a bean, an {@code Optional} becomes {@code {"present":true}}. */
@@ -42,13 +46,22 @@ final class WholeValues {
      * type of the elements, which is erased. A body in a transaction's map would therefore not say which subclass it is.
      */
     static @Nullable Object withTypeIds(@Nullable Object value) {
+        return withTypeIds(value, 0);
+    }
+
+    private static @Nullable Object withTypeIds(@Nullable Object value, int depth) {
+        if (depth > MAX_DEPTH) {
+            throw new IllegalArgumentException("The value contains itself, or is nested more than " + MAX_DEPTH + " levels deep.");
+        }
         if (value instanceof Map<?, ?> map && isFromJavaUtil(map.getClass())) {
             Map<Object, Object> copy = new LinkedHashMap<>();
-            map.forEach((key, element) -> copy.put(key, withTypeIds(element)));
+            map.forEach((key, element) -> copy.put(key, withTypeIds(element, depth + 1)));
             return copy;
         }
         if (value instanceof Collection<?> elements && isFromJavaUtil(elements.getClass())) {
-            return elements.stream().map(WholeValues::withTypeIds).toList();
+            List<Object> copy = new ArrayList<>();
+            elements.forEach(element -> copy.add(withTypeIds(element, depth + 1)));
+            return copy;
         }
         return value == null || value.getClass().getName().startsWith("java.") ? value : new Element(value);
     }

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.FileInputStream;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -19,6 +17,8 @@ import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class LimiterTest extends TestService {
     @Test
@@ -74,6 +74,7 @@ class LimiterTest extends TestService {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void errorSaysThatNoFileIsLeftAndNothingWasSent() throws Exception {
         runJava(NoFiles.class.getName(), name);
     }
@@ -123,19 +124,18 @@ class LimiterTest extends TestService {
             Counter unreachable = LockServiceClient.builder().urls("http://127.0.0.1:1").retryTimeout(Duration.ZERO).build().counter("a");
             assertThrows(UnavailableException.class, () -> unreachable.remove(null));
             Counter counter = LockServiceClient.builder().retryTimeout(Duration.ofSeconds(6)).build().counter(arguments[0]);
-            List<FileInputStream> files = new ArrayList<>();
-            assertThrows(IOException.class, () -> {
-                while (true) {
-                    files.add(new FileInputStream("/dev/null"));
-                }
-            });
+            // Opening files up to the limit is unreliable, because a thread of the JVM may then close one of its own.
+            String script = "read line; prlimit --pid $PPID --nofile=3:; echo; read line; prlimit --pid $PPID --nofile=1024:";
+            Process limit = new ProcessBuilder("sh", "-c", script).start();
+            limit.getOutputStream().write('\n');
+            limit.getOutputStream().flush();
+            limit.getInputStream().read();
 
             String message = assertThrows(UnavailableException.class, () -> counter.remove(null)).getMessage();
             assertTrue(message.contains("too many open files, so nothing was sent"), message);
 
-            for (FileInputStream file : files) {
-                file.close();
-            }
+            limit.getOutputStream().close();
+            limit.waitFor();
             assertEquals(1, counter.increment());
         }
     }

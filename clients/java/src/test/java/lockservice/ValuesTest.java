@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,22 @@ class ValuesTest extends TestService {
 
         enqueueInATransaction(new Paid(4711));
         assertEquals(new Paid(4711), client.queue(name, OrderEvent.class).dequeue(1, LONG).get(0).body());
+    }
+
+    @Test
+    void iteratorInACollectionKeepsItsElements() {
+        client.config(name).put(Map.of("ids", List.of(1, 2).iterator()));
+
+        assertEquals(Map.of("ids", List.of(1, 2)), client.config(name).get().as(Object.class));
+    }
+
+    @Test
+    void collectionMayOccurTwiceButNotInsideItself() {
+        List<Object> list = new ArrayList<>();
+        queue.enqueue(List.of(list, list));
+
+        list.add(Map.of("parent", list));
+        assertThrows(IllegalArgumentException.class, () -> queue.enqueue(list));
     }
 
     @Test
