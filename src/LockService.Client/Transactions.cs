@@ -31,7 +31,10 @@ public class Transactions
     {
         ArgumentNullException.ThrowIfNull(request);
         cancellationToken.ThrowIfCancellationRequested();
-        Call call = Call.Post("/v1/transactions", request);
+        Call call = Call.Post("/v1/transactions", request) with
+        {
+            ServesLease = EndedIds(request.Then).Any() || EndedIds(request.Else).Any(),
+        };
         List<HeldLease> releasedByThen = ReleasedBy(request.Then);
         List<HeldLease> releasedByElse = ReleasedBy(request.Else);
         List<HeldLease> pending = [.. releasedByThen, .. releasedByElse];
@@ -55,13 +58,11 @@ public class Transactions
         }
     }
 
-    /// <summary>Returns this client's leases that the operations end. Nulls are left for the service to validate.</summary>
+    /// <summary>Returns the ids of the leases that the operations end. Nulls are left for the service to validate.</summary>
+    private static IEnumerable<string> EndedIds(IReadOnlyList<TransactionOperationRequest?>? operations) =>
+        (operations ?? []).SelectMany(operation => (operation?.Ack?.LeaseIds ?? []).Append(operation?.Release?.LeaseId)).OfType<string>();
+
+    /// <summary>Returns this client's leases that the operations end.</summary>
     private List<HeldLease> ReleasedBy(IReadOnlyList<TransactionOperationRequest?>? operations) =>
-        [
-            .. (operations ?? [])
-                .SelectMany(operation => (operation?.Ack?.LeaseIds ?? []).Append(operation?.Release?.LeaseId))
-                .OfType<string>()
-                .Select(_leases.Find)
-                .OfType<HeldLease>(),
-        ];
+        [.. EndedIds(operations).Select(_leases.Find).OfType<HeldLease>()];
 }

@@ -18,6 +18,7 @@ internal sealed class FakeTimeClient : IAsyncDisposable
         _leases = new LeaseService(_calls, events, options.RetryTimeout, Clock, Logger);
         Locks = new Locks(_calls, _leases, events, options.Owner);
         Counters = new Counters(_calls);
+        Transactions = new Transactions(_leases);
         Queues = new Queues(_leases, events, Clock, Logger, options);
     }
 
@@ -28,6 +29,8 @@ internal sealed class FakeTimeClient : IAsyncDisposable
     internal Locks Locks { get; }
 
     internal Counters Counters { get; }
+
+    internal Transactions Transactions { get; }
 
     internal Queues Queues { get; }
 

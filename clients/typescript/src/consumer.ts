@@ -313,7 +313,7 @@ export class Consumer<T> {
 
   async #extend(leaseIds: string[], send = (request: Request) => this.#requester.send(request)): Promise<Renewal> {
     try {
-      const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), renewsLeases: true });
+      const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), idempotent: true, servesLeases: true });
       const lost = new Set(readJson<Schemas["ExtendReply"]>(response).lost);
       return { sentAt: response.sentAt, ttls: new Map(leaseIds.filter((id) => !lost.has(id)).map((id) => [id, this.#leaseMs])) };
     } catch (error) {

@@ -120,7 +120,7 @@ export class LeaseManager implements LeaseOperations {
   /** Ends a lease with a request other than a plain release. @throws LeaseLost */
   releaseWith(lease: Lease, request: Request & { body: object }): Promise<void> {
     return this.withPendingRelease([lease], async () => {
-      await this.sendAsHolder(lease, request);
+      await this.sendAsHolder(lease, { ...request, servesLeases: true });
       this.forget(lease);
     });
   }
@@ -275,7 +275,7 @@ export class LeaseManager implements LeaseOperations {
 }
 
 function renewRequest(leaseIds: string[]): Request {
-  return { method: "POST", path: "/v1/leases/renew", body: { leaseIds }, renewsLeases: true };
+  return { method: "POST", path: "/v1/leases/renew", body: { leaseIds }, idempotent: true, servesLeases: true };
 }
 
 function readRenewal(response: Response): Renewal {

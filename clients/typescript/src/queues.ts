@@ -113,7 +113,8 @@ export class Queues {
       method: "POST",
       path: resourcePath("queues", name, "extend"),
       body: { leaseIds, leaseMs },
-      renewsLeases: true,
+      idempotent: true,
+      servesLeases: true,
     });
   }
 

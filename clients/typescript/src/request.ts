@@ -29,8 +29,8 @@ export interface Request {
    * gets `lease-lost`. So after an attempt with an unknown outcome, that error becomes a response with `mayBeDuplicate` and no body.
    */
   endsLeases?: boolean;
-  /** Set for a renewal or an extension, which is safe to apply twice and must not queue behind ordinary calls. */
-  renewsLeases?: boolean;
+  /** Set for a renewal, an extension or another write that may end a lease. Like a release, it does not queue behind ordinary calls. */
+  servesLeases?: boolean;
   /** Retry status 429 even though the request does not wait. */
   retryTooManyRequests?: boolean;
   /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */

@@ -226,7 +226,7 @@ export class Requester {
   }
 
   #limitFor(request: Request, waitMs: number): CallLimit {
-    if (request.endsLeases || request.renewsLeases) {
+    if (request.endsLeases || request.servesLeases) {
       return this.#holderCalls;
     }
 
@@ -426,7 +426,7 @@ function isWrite({ method = "GET" }: Request): boolean {
 }
 
 function needsKey(request: Request): boolean {
-  return isWrite(request) && !request.idempotent && !request.endsLeases && !request.renewsLeases;
+  return isWrite(request) && !request.idempotent && !request.endsLeases;
 }
 
 function encode(request: Request, waitMs: number): Encoded {

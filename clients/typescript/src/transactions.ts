@@ -12,7 +12,8 @@ export type Transaction = WithBigInt<Schemas["TransactionRequest"]>;
 /** @internal */
 export async function transact(requester: Requester, leases: LeaseManager, transaction: Transaction): Promise<Schemas["TransactionReply"]> {
   checkFields(transaction, TRANSACTION).if?.forEach(checkExactIntegers);
-  for (const { increment, setCounter } of [...(transaction.then ?? []), ...(transaction.else ?? [])]) {
+  const allOperations = [...(transaction.then ?? []), ...(transaction.else ?? [])];
+  for (const { increment, setCounter } of allOperations) {
     checkExactIntegers({ ...increment, ...setCounter });
   }
 
@@ -20,8 +21,10 @@ export async function transact(requester: Requester, leases: LeaseManager, trans
     (operations ?? []).flatMap(({ release, ack }) => release?.leaseId ?? ack?.leaseIds ?? []).flatMap((id) => leases.find(id) ?? []);
   const releasedByThen = releasedBy(transaction.then);
   const releasedByElse = releasedBy(transaction.else);
+  const servesLeases = allOperations.some(({ release, ack }) => release ?? ack);
+  const request = { method: "POST", path: "/v1/transactions", body: transaction, servesLeases } as const;
   return leases.withPendingRelease([...releasedByThen, ...releasedByElse], async () => {
-    const reply = await requester.json<Schemas["TransactionReply"]>({ method: "POST", path: "/v1/transactions", body: transaction });
+    const reply = await requester.json<Schemas["TransactionReply"]>(request);
     for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
       leases.forget(lease);
     }

@@ -14,14 +14,14 @@ export function testBursts({ url }: Service): void {
     return (await promisify(execFile)("sh", command, { cwd: new URL(".", import.meta.url), timeout: 180_000 })).stdout;
   }
 
-  test("bursts of each kind of call leave files for the application, and cause no warning", async () => {
+  test("bursts of writes, acquires and releases leave files for the application, and cause no warning", async () => {
     const output = await run(`
       const client = new Client(url);
       const burst = (call) => Promise.all(Array.from({ length: 1100 }, (_, n) => call(n)));
       setInterval(() => fs.readFileSync("/dev/null"), 10).unref();
       await client.withLock("burst", async ({ signal }) => {
         await burst((n) => client.queues.enqueue("burst", n));
-        const leases = await burst((n) => client.lock("burst/" + n, { ttlMs: 600_000, waitMs: 60_000, signal }));
+        const leases = await burst((n) => client.lock("burst/" + n, { ttlMs: 600_000, signal }));
         await burst((n) => leases[n].release());
       });
       console.log((await client.queues.get("burst")).ready);`);
@@ -64,6 +64,31 @@ export function testBursts({ url }: Service): void {
     assert.equal(increments, 64);
   });
 
+  test("writes that end a lease keep their idempotency keys, and do not queue behind a burst", async () => {
+    const keys: (string | null)[] = [];
+    let isDone = false;
+    const fetch = async (target: unknown, init?: RequestInit) => {
+      if (String(target).endsWith("/increment")) {
+        await eventually("the leases have ended", () => isDone);
+        return counted();
+      } else if (init?.method === "PUT" || String(target).endsWith("/transactions")) {
+        keys.push(new Headers(init?.headers).get("Idempotency-Key"));
+      }
+
+      return granted();
+    };
+    const client = new Client({ fetch });
+    const burst = Array.from({ length: 64 }, () => client.counters.increment("n"));
+    const writes = Promise.all([
+      client.transaction({ then: [{ release: { leaseId: "a" } }] }),
+      client.transaction({ then: [], else: [{ ack: { queue: "q", leaseIds: ["b"] } }] }),
+      client.once.get("n", () => 1, { waitMs: 60_000 }),
+    ]);
+    await eventually("the writes are sent", () => keys.length === 3).finally(() => (isDone = true));
+    await Promise.all([writes, ...burst]);
+    assert.ok(keys.every(Boolean));
+  });
+
   test("time in the queue counts against the retry timeout only in an outage", async () => {
     const healthy = new Client({ fetch: script(counted).fetch, retryTimeoutMs: 0 });
     await Promise.all(Array.from({ length: 200 }, () => healthy.counters.increment("n")));
@@ -74,12 +99,20 @@ export function testBursts({ url }: Service): void {
     assert.equal(requests.length, 64);
   });
 
-  test("waits that get heartbeats do not block later waits", async () => {
+  test("256 waits are sent at once, and more when those get heartbeats", async () => {
     const bodies: ReadableStreamDefaultController[] = [];
     const init = { status: 202, headers: { "Preference-Applied": "heartbeat" } };
-    const { fetch } = script(() => new Response(new ReadableStream({ start: (body) => void bodies.push(body) }), init));
+    let hasHeartbeats = false;
+    const fetch = async () => {
+      const stream = new ReadableStream({ start: (body) => void bodies.push(body) });
+      await eventually("the heartbeats begin", () => hasHeartbeats);
+      return new Response(stream, init);
+    };
     const client = new Client({ fetch });
     const waits = Promise.allSettled(Array.from({ length: 260 }, () => client.counters.get("n", { waitMs: Infinity })));
+    await eventually("the first waits are sent", () => bodies.length >= 256);
+    hasHeartbeats = true;
+    assert.equal(bodies.length, 256);
     await eventually("all waits are sent", () => bodies.length === 260);
     await client.close();
     bodies.forEach((body) => body.close());

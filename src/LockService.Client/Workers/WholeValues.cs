@@ -83,7 +83,7 @@ internal static class WholeValues
         const string Remedy = "Use a record or a list, or add a JsonConverter for the type";
         if (contract.Kind != JsonTypeInfoKind.Object)
         {
-            return FindCollectionLoss(contract.Type) is { } loss ? $"{loss}. {Remedy}" : null;
+            return FindCollectionLoss(contract.Type, actual) is { } loss ? $"{loss}. {Remedy}" : null;
         }
 
         if (actual != contract.Type)
@@ -109,20 +109,21 @@ internal static class WholeValues
         return hidden.All(field => contract.Properties.Any(member => Restores(member, field))) ? null : $"its non-public state. {Remedy}";
     }
 
-    private static string? FindCollectionLoss(Type type)
+    private static string? FindCollectionLoss(Type declared, Type actual)
     {
-        Type definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        Type definition = declared.IsGenericType ? declared.GetGenericTypeDefinition() : declared;
         if (definition == typeof(Stack<>) || definition == typeof(ConcurrentStack<>))
         {
             return "its order";
         }
 
-        if (definition == typeof(IGrouping<,>) || type.IsAssignableTo(typeof(NameObjectCollectionBase)))
+        if (definition == typeof(IGrouping<,>) || actual.IsAssignableTo(typeof(NameObjectCollectionBase)))
         {
             return "its keys or its values";
         }
 
-        PropertyInfo? added = type.GetProperties(Public)
+        PropertyInfo? added = actual
+            .GetProperties(Public)
             .FirstOrDefault(property =>
                 !IsFromFramework(property.DeclaringType!) && BackingField(property) is not null && IsUnmarked(property)
             );

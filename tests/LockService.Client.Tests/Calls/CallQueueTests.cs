@@ -70,6 +70,30 @@ public sealed class CallQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public void Transactions_queue_behind_a_burst_unless_they_end_a_lease()
+    {
+        _slowOperation = "transactions";
+        _ = Start(Burst, _ => _client.Transactions.RunAsync(new() { Then = [] }));
+
+        _ = _client.Transactions.RunAsync(new() { Then = [new() { Release = new() { LeaseId = "a" } }] });
+        _ = _client.Transactions.RunAsync(
+            new()
+            {
+                Then = [],
+                Else =
+                [
+                    new()
+                    {
+                        Ack = new() { Queue = "q", LeaseIds = ["b"] },
+                    },
+                ],
+            }
+        );
+
+        Assert.Equal(64 + 2, Sent("transactions"));
+    }
+
+    [Fact]
     public async Task Queued_calls_wait_in_order_while_the_service_responds_and_fail_together_in_an_outage()
     {
         Task[] calls = Start(Burst, name => _client.Counters.IncrementAsync(name));

@@ -25,6 +25,8 @@ public sealed partial class WholeValuesTests
         ["exception"] = new IOException("failed"),
         ["no public member"] = new Hidden { Cents = 1 },
         ["list with a property"] = new Page { Total = 5 },
+        ["list with a property, declared as a list"] = new List<int>[] { new Page { Total = 5 } },
+        ["list with a property, declared as an interface"] = new IEnumerable<int>[] { new Page { Total = 5 } },
         ["groups"] = Enumerable.Range(0, 3).GroupBy(number => number % 2).ToList(),
         ["name-value collection"] = new NameValueCollection { ["a"] = "b" },
         ["stack"] = new Stack<int>([1, 2]),
@@ -38,6 +40,13 @@ public sealed partial class WholeValuesTests
     [MemberData(nameof(LossyValues))]
     public void Value_that_JSON_would_not_preserve_is_rejected(string name) =>
         Assert.Throws<NotSupportedException>(() => Write(s_lossy[name]));
+
+    [Fact]
+    public void Collection_in_a_variable_of_its_base_type_is_rejected_only_if_it_adds_data()
+    {
+        Assert.Throws<NotSupportedException>(() => Write<List<int>>(new Page { Total = 5 }));
+        Assert.Equal("[2,1]", Write<IEnumerable<int>>(new Stack<int>([1, 2])).ToString());
+    }
 
     [Fact]
     public void Subclass_in_a_variable_of_its_base_type_arrives_whole()
