@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Pipes;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -24,26 +25,25 @@ internal sealed class PosixJob(Job job, Signals? signals)
     /// <summary>A guardian that starts at the same time as another would inherit that one's socket, and hide the death of its peer.</summary>
     private static readonly SemaphoreSlim s_spawnLock = new(1);
 
-    private readonly bool _sharesGroup = signals is not null && ProcessTree.IsAvailable;
+    /// <summary>The guardians that have not been reaped, by process id. They are added under <see cref="s_spawnLock"/>.</summary>
+    private static readonly ConcurrentDictionary<int, PosixJob> s_guardians = new();
 
     /// <summary>The children that <c>lockctl</c> had from its start, such as the <c>tee</c> in <c>exec lockctl … > >(tee log)</c>.</summary>
-    private int[] _bystanders = [];
+    private static int[]? s_bystanders;
+
+    private readonly bool _sharesGroup = signals is not null && ProcessTree.IsAvailable;
 
     private int _guardian;
     private int _channel;
 
     internal async Task<JobResult> RunAsync()
     {
-        if (_sharesGroup)
-        {
-            Posix.AdoptOrphans();
-            _bystanders = [.. ProcessTree.Descendants(Environment.ProcessId).Select(process => process.Id)];
-        }
-
         await s_spawnLock.WaitAsync();
         try
         {
+            s_bystanders ??= PrepareForFirstJob();
             StartGuardian();
+            s_guardians[_guardian] = this;
         }
         catch (IOException e)
         {
@@ -57,6 +57,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
         GuardianReport? report = await (_sharesGroup ? RunInCallersGroupAsync(signals!) : RunInOwnGroupAsync());
         signals?.ForwardTo(null);
         Posix.Reap(_guardian, wait: true, out int guardianExitCode);
+        s_guardians.TryRemove(new(_guardian, this));
         if (report is not var (result, signal))
         {
             return job.Lease.IsHeld ? Job.GuardianFailed($"It exited with code {guardianExitCode}.") : new(JobState.Ended, ExitCodes.Lost);
@@ -76,6 +77,25 @@ internal sealed class PosixJob(Job job, Signals? signals)
         signal = signals is null ? signal : Signals.Received ?? signal;
         bool isInterrupted = signal == Posix.Interrupt || (signal != 0 && job.FailsIfSignalled);
         return isInterrupted ? result with { ExitCode = ExitCodes.Signal + signal } : result;
+    }
+
+    /// <summary>Makes this process adopt the job of a guardian that dies, where that is possible. Returns the bystanders.</summary>
+    private static int[] PrepareForFirstJob()
+    {
+        if (ProcessTree.IsAvailable)
+        {
+            Posix.AdoptOrphans();
+            return [.. ProcessTree.Descendants(Environment.ProcessId).Select(process => process.Id)];
+        }
+
+        if (OperatingSystem.IsLinux())
+        {
+            ErrorOutput.Write(
+                $"{ProcessTree.GroupOnlyVariable} is for tests: a process that leaves the job's process group can outlive the lease."
+            );
+        }
+
+        return [];
     }
 
     /// <exception cref="IOException">The guardian was not started.</exception>
@@ -119,10 +139,11 @@ internal sealed class PosixJob(Job job, Signals? signals)
         source.ForwardTo(relay.Forward);
         GuardianReport? report = await SuperviseAsync();
 
-        // A signal to the group can end the job before this process has run its own handler.
-        foreach (int signal in Signals.Termination.Where(relay.Witnessed.Contains))
+        // A signal to the group can end the job before this process has run its own handler. Wait until the handler has run, or the
+        // signal has proved to be a stray one. A job that has lost its guardian must be killed without delay.
+        while (report?.Result.State != JobState.Running && Signals.Received is null && relay.Witnessed != default)
         {
-            Signals.Received = signal;
+            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
         }
 
         return report;
@@ -210,20 +231,26 @@ internal sealed class PosixJob(Job job, Signals? signals)
         Posix.Signal(_guardian, Posix.Continue);
     }
 
-    /// <summary>Kills a job whose guardian has died. In the caller's group, this process has adopted the job's processes.</summary>
+    /// <summary>Kills a job whose guardian has died. On Linux, this process has adopted the job's processes.</summary>
     private async Task<JobState> KillOrphansAsync()
     {
         JobState state = JobState.Ended;
-        if (_sharesGroup)
+        if (ProcessTree.IsAvailable)
         {
+            HashSet<int> unreaped = [];
             int futileKills = 0;
             while (futileKills < ProcessTree.MaxFutileKills)
             {
-                futileKills = ProcessTree.Signal(Orphans(), Posix.Kill).Count > 0 ? 0 : futileKills + 1;
+                List<ProcessEntry> killed = ProcessTree.Signal(await FindOrphansAsync(), Posix.Kill);
+                futileKills = killed.Count > 0 ? 0 : futileKills + 1;
                 await Task.Delay(TimeSpan.FromMilliseconds(ProcessTree.KillIntervalMs), TimeProvider.System);
+
+                // A consumer keeps running, and would accumulate zombies.
+                unreaped.UnionWith(killed.Select(process => process.Id));
+                unreaped.RemoveWhere(process => Posix.Reap(process, wait: false, out _) > 0);
             }
 
-            state = Orphans().Count > 0 ? JobState.BeyondReach : JobState.Ended;
+            state = (await FindOrphansAsync()).Count > 0 ? JobState.BeyondReach : JobState.Ended;
         }
         else
         {
@@ -236,7 +263,19 @@ internal sealed class PosixJob(Job job, Signals? signals)
         }
 
         return state;
+    }
 
-        List<ProcessEntry> Orphans() => ProcessTree.Descendants(Environment.ProcessId, _bystanders);
+    private static async Task<List<ProcessEntry>> FindOrphansAsync()
+    {
+        // A guardian that starts during the search would be taken for an orphan.
+        await s_spawnLock.WaitAsync();
+        try
+        {
+            return ProcessTree.Descendants(Environment.ProcessId, [.. s_bystanders!, .. s_guardians.Keys]);
+        }
+        finally
+        {
+            s_spawnLock.Release();
+        }
     }
 }

@@ -5,6 +5,9 @@ namespace LockService.Cli.Jobs;
 /// <summary>Finds processes in Linux's <c>/proc</c>. Processes start and exit meanwhile, so a caller that must miss none has to repeat.</summary>
 internal static class ProcessTree
 {
+    /// <summary>Selects the behaviour of macOS on Linux, to test it.</summary>
+    internal const string GroupOnlyVariable = "LOCKCTL_PROCESS_GROUP_ONLY";
+
     /// <summary>The pause between two rounds of SIGKILL.</summary>
     internal const int KillIntervalMs = 10;
 
@@ -14,9 +17,8 @@ internal static class ProcessTree
     /// <summary>Without this kernel option all processes must be read, which is slow when hundreds of guardians do it at once.</summary>
     private static readonly bool s_listsChildren = File.Exists("/proc/thread-self/children");
 
-    /// <summary>False on macOS. The variable selects the behaviour of macOS on Linux, to test it.</summary>
-    internal static bool IsAvailable { get; } =
-        OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("LOCKCTL_PROCESS_GROUP_ONLY") != "1";
+    /// <summary>False on macOS, and with <see cref="GroupOnlyVariable"/>.</summary>
+    internal static bool IsAvailable { get; } = OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable(GroupOnlyVariable) != "1";
 
     /// <summary>Lists the living descendants of a process, parents first, so that a script is signalled before it can start its next command.</summary>
     /// <param name="root">The process.</param>

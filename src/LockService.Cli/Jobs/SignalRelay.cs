@@ -13,6 +13,11 @@ namespace LockService.Cli.Jobs;
 /// </remarks>
 internal sealed class SignalRelay : IDisposable
 {
+    /// <summary>Checks are counted instead of time, because <c>lockctl</c> cannot handle a signal while it is suspended.</summary>
+    private const int ChecksUntilStray = 5;
+
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(200);
+
     /// <summary><c>timeout</c> and systemd signal <c>lockctl</c> first and the others an instant later. That counts as one signal.</summary>
     private static readonly TimeSpan s_mergeTime = TimeSpan.FromMilliseconds(50);
 
@@ -30,16 +35,17 @@ internal sealed class SignalRelay : IDisposable
     {
         _guardian = guardian;
         _witness = StartWitness();
+        _ = DropStraySignalsAsync();
     }
 
-    /// <summary>The signals that the group has received since the last signal was passed on.</summary>
+    /// <summary>Those of <see cref="Signals.Forwarded"/> that the witness has received, until they are passed on or dropped.</summary>
     internal SignalSet Witnessed
     {
         get
         {
             lock (_gate)
             {
-                return ProcessTree.PendingSignals(_witness);
+                return SignalSet.Of(Signals.Forwarded.Where(ProcessTree.PendingSignals(_witness).Contains));
             }
         }
     }
@@ -80,6 +86,33 @@ internal sealed class SignalRelay : IDisposable
         byte[][] command = Posix.Encode("cat");
         SafePipeHandle pipe = _lifeline.ClientSafePipeHandle;
         return Posix.Spawn(command[0], command, [], SignalSet.All, streams: [pipe, pipe, pipe]);
+    }
+
+    /// <summary>Drops signals that reach the witness but not <c>lockctl</c>, as from <c>killall cat</c>. They would hide a later signal.</summary>
+    private async Task DropStraySignalsAsync()
+    {
+        (int Witness, SignalSet Pending) last = default;
+        int checks = 0;
+        while (true)
+        {
+            await Task.Delay(s_checkInterval, TimeProvider.System);
+            lock (_gate)
+            {
+                if (_isDisposed)
+                {
+                    return;
+                }
+
+                (int, SignalSet) current = (_witness, Witnessed);
+                checks = current == last ? checks + 1 : 1;
+                last = current;
+                if (last.Pending != default && checks >= ChecksUntilStray && _waiting.Count == 0)
+                {
+                    _witness = StartWitness();
+                    End(last.Witness);
+                }
+            }
+        }
     }
 
     private async Task FlushSoonAsync()

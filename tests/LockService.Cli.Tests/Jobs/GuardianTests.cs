@@ -10,10 +10,13 @@ namespace LockService.Cli.Tests.Jobs;
 [Trait("Category", "Integration")]
 public sealed class GuardianTests(ServiceFixture service) : IClassFixture<ServiceFixture>
 {
+    private const string GroupOnlyWarning =
+        "lockctl: LOCKCTL_PROCESS_GROUP_ONLY is for tests: a process that leaves the job's process group can outlive the lease.";
+
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Worker_of_a_start_script_finishes_its_cleanup_under_the_lock_after_SIGTERM(int processGroupOnly)
+    [InlineData(0, "")]
+    [InlineData(1, $"\nstderr: {GroupOnlyWarning}")]
+    public async Task Worker_of_a_start_script_finishes_its_cleanup_under_the_lock_after_SIGTERM(int processGroupOnly, string errors)
     {
         string result = await RunAsync(
             $$"""
@@ -27,7 +30,7 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
             """
         );
 
-        Assert.Equal("status 143\nlock: 75", result);
+        Assert.Equal($"status 143\nlock: 75{errors}", result);
     }
 
     [Fact]
@@ -38,17 +41,17 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
             lockctl run $NAME -- sh -c 'perl ../daemon & echo $! > ../pid; exit 7' 2>&1
             echo $?; test ! -e /proc/$(< ../pid)
             """;
-        const string Expected = "status 0\nterminated\nlockctl: stopped what was still running 10 s after the command had exited:";
+        const string Expected = "terminated\nlockctl: stopped what was still running 10 s after the command had exited:";
 
         string[] results = await Task.WhenAll(RunAsync(Script), RunAsync($"export LOCKCTL_PROCESS_GROUP_ONLY=1\n{Script}"));
 
-        Assert.Equal([$"{Expected} perl.\n7", $"{Expected} its process group.\n7"], results);
+        Assert.Equal([$"status 0\n{Expected} perl.\n7", $"status 0\n{GroupOnlyWarning}\n{Expected} its process group.\n7"], results);
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task SIGUSR1_and_SIGUSR2_reach_the_command_but_not_its_children(int processGroupOnly)
+    [InlineData(0, "")]
+    [InlineData(1, $"\nstderr: {GroupOnlyWarning}")]
+    public async Task SIGUSR1_and_SIGUSR2_reach_the_command_but_not_its_children(int processGroupOnly, string errors)
     {
         string result = await RunAsync(
             $$"""
@@ -62,7 +65,7 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
             """
         );
 
-        Assert.Equal("status 0\none\ntwo\nchild survived", result);
+        Assert.Equal($"status 0\none\ntwo\nchild survived{errors}", result);
     }
 
     [Theory]
@@ -94,6 +97,47 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
         );
 
         Assert.Equal("status 0\ngot 1", result);
+    }
+
+    [Fact]
+    public async Task Stray_signal_to_the_witness_does_not_hide_a_later_signal_to_lockctl() =>
+        Assert.Equal(
+            "status 143",
+            await RunAsync(
+                """
+                lockctl run $NAME -- sh -c ': > ../ready; exec sleep 1000' &
+                await ../ready; witness=$(pgrep -P $! -x cat); kill $witness || exit
+                while [ -e /proc/$witness ]; do sleep 0.1; done
+                kill $!; wait $!
+                """
+            )
+        );
+
+    [Fact]
+    public async Task Stray_signal_to_the_witness_does_not_fail_a_successful_job() =>
+        Assert.Equal("status 0", await RunAsync("lockctl run $NAME --once-per 1d -- sh -c 'kill $(pgrep -P $(ps -o ppid= $PPID) -x cat)'"));
+
+    [Fact]
+    public async Task Consumer_kills_the_whole_job_of_a_dead_guardian_and_no_other_job()
+    {
+        string result = await RunAsync(
+            """
+            cat > ../job <<'END'
+            body=$(tr -dc a-z)
+            if [ $LOCKSERVICE_DELIVERY != 1 ]; then : > ../$body.again; exit; fi
+            timeout 1000 sh -c "echo $PPID \$\$ > ../$body; : > ../$body.ready; exec await ../end" &
+            wait
+            END
+            for body in victim other; do lockctl queue enqueue $NAME \"$body\" > /dev/null; done
+            lockctl queue consume $NAME --concurrency 2 --retry-delay 1s -- sh ../job 2> ../log &
+            await ../victim.ready; await ../other.ready
+            read -r guardian _ < ../victim; kill -KILL $guardian; await ../victim.again
+            for body in victim other; do read -r _ job < ../$body; test -e /proc/$job && echo "$body exists"; done
+            : > ../end; kill $!; wait; grep guardian ../log
+            """
+        );
+
+        Assert.Equal("status 0\nother exists\nlockctl: the guardian process has died, so the command was stopped.", result);
     }
 
     [Fact]
