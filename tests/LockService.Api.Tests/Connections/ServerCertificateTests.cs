@@ -3,6 +3,7 @@ using System.Text;
 using LockService.Api.Connections;
 using LockService.Api.Settings;
 using LockService.Api.Tests.Access;
+using LockService.Store.Background;
 using LockService.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -151,6 +152,7 @@ public sealed class ServerCertificateTests : IDisposable
         builder.Configuration[$"Kestrel:Endpoints:Own:{ownSection}:Path"] = PathOf("own.pfx");
         builder.Configuration[$"Kestrel:Endpoints:Own:{ownSection}:Password"] = Password;
         builder.Configuration["Kestrel:Endpoints:Own:ClientCertificateMode"] = mode.ToString();
+        builder.Services.AddSingleton<BackgroundWork>();
         _clocks.AddTo(builder.Services);
         builder.AddHttps();
         return builder.Build();
