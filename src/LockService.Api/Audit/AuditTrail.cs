@@ -198,13 +198,13 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
         if (dropped != default)
         {
             Warn(
-                $"{dropped.Changes} changes and {dropped.Others} other requests were dropped from the audit log, because the log output is too slow or too many requests were rejected"
+                $"{dropped.Changes} changes and {dropped.Others} other requests were dropped, because the log output is too slow or too many requests were rejected"
             );
         }
 
         if (expiries > 0)
         {
-            Warn($"{expiries} more leases expired, and were omitted from the audit log because too many expired at once");
+            Warn($"{expiries} more leases expired, and were omitted because too many expired at once");
         }
     }
 
@@ -218,7 +218,7 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
 
         string line = string.Create(
             CultureInfo.InvariantCulture,
-            $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{AuditMiddleware.Category}}","Message":"{{message}}"}{{'\n'}}"""
+            $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{AuditMiddleware.Category}}","Message":"The audit log is incomplete: {{message}}"}{{'\n'}}"""
         );
         lock (_lines)
         {
@@ -228,8 +228,8 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
         }
     }
 
-    [LoggerMessage(3, LogLevel.Warning, "{Sentence}")]
-    private static partial void LogDropped(ILogger log, string sentence);
+    [LoggerMessage(3, LogLevel.Warning, "The audit log is incomplete: {Detail}")]
+    private static partial void LogDropped(ILogger log, string detail);
 
     /// <returns>
     /// False if the write failed. It may have been partial, so the caller retries the whole batch after a newline that ends any truncated
