@@ -79,15 +79,15 @@ public sealed class CommitOrderTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             TimeSpan minute = TimeSpan.FromMinutes(1);
-            await using Coordination instance = cluster.StartWithoutSweeps(
-                options => options with { StoreDeadline = TimeSpan.FromSeconds(0.5) },
-                network
-            );
+            Coordination instance = cluster.Start(options => options with { StoreDeadline = TimeSpan.FromSeconds(0.5) }, network);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
             QueueRecipe queues = instance.Queues;
-            await queues.EnqueueAsync("q", TestMessages.Bodies(0, 1), default);
+            // The second enqueue caches the queue, so that later requests write without a read.
+            await queues.EnqueueAsync("q", TestMessages.Bodies(0), default);
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, minute, default));
             await Task.WhenAll(Enumerable.Range(0, 4).Select(i => instance.Get<CommitPipelines>().CommitAsync(Creation($"/{i}"), default)));
-            network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(0.8));
+            network.Stall(TimeSpan.FromSeconds(0.8), ProxyDirections.ToClient);
             Task enqueue = queues.EnqueueAsync("q", TestMessages.Bodies(2), default);
             Task nack = queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, default);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => enqueue);
