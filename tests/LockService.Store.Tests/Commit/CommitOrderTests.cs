@@ -89,9 +89,9 @@ public sealed class CommitOrderTests
             await Task.WhenAll(Enumerable.Range(0, 4).Select(i => instance.Get<CommitPipelines>().CommitAsync(Creation($"/{i}"), default)));
             network.Stall(TimeSpan.FromSeconds(0.8), ProxyDirections.ToClient);
             Task enqueue = queues.EnqueueAsync("q", TestMessages.Bodies(2), default);
-            Task nack = queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, default);
+            Task ack = queues.AckAsync("q", [leased.LeaseId], default);
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => enqueue);
-            await Assert.ThrowsAsync<OutcomeUnknownException>(() => nack);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => ack);
 
             Task next = queues.EnqueueAsync("q", TestMessages.Bodies(3), default);
             if (losesConnection)
@@ -102,7 +102,7 @@ public sealed class CommitOrderTests
             await next;
             await cluster.PassAsync(TimeSpan.FromSeconds(3));
             Assert.Equal(
-                [0, 1, 2, 3],
+                [1, 2, 3],
                 (await queues.DequeueAsync("q", 9, TimeSpan.Zero, minute, default)).Select(TestMessages.Number).Order()
             );
         });
