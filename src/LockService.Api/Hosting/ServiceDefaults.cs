@@ -189,9 +189,6 @@ internal static class ServiceDefaults
 
     internal static void AddKestrel(this WebApplicationBuilder builder)
     {
-        // Build() already configures Kestrel. Validate all settings first, or only the errors in the options it reads would be reported.
-        builder.Services.AddOptions<KestrelServerOptions>().Configure<IStartupValidator>((_, settings) => settings.Validate());
-
         // Require CR LF line endings. A proxy that treats a bare LF differently would allow request smuggling.
         AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
         builder.WebHost.UseKestrelHttpsConfiguration();
@@ -216,7 +213,13 @@ internal static class ServiceDefaults
         builder.Services.AddSingleton<ConnectionAdmission>();
         builder.Services.AddSingleton<SocketTransportFactory>();
         // Kestrel prefers the transport that was registered last.
-        builder.Services.AddSingleton<IConnectionListenerFactory, PacedTransport>();
+        builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
+        {
+            // Build() already creates Kestrel, starting with its transport. Validate all settings first, or only the errors in the options
+            // that Kestrel reads would be reported.
+            services.ValidateSettings();
+            return new PacedTransport(services.GetRequiredService<SocketTransportFactory>(), services.GetRequiredService<ConnectionAdmission>());
+        });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
