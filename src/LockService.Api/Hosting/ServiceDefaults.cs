@@ -218,7 +218,10 @@ internal static class ServiceDefaults
             // Build() already creates Kestrel, starting with its transport. Validate all settings first, or only the errors in the options
             // that Kestrel reads would be reported.
             services.ValidateSettings();
-            return new PacedTransport(services.GetRequiredService<SocketTransportFactory>(), services.GetRequiredService<ConnectionAdmission>());
+            return new PacedTransport(
+                services.GetRequiredService<SocketTransportFactory>(),
+                services.GetRequiredService<ConnectionAdmission>()
+            );
         });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
