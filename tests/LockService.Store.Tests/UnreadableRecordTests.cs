@@ -1,6 +1,7 @@
 using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Counters;
+using LockService.Recipes.Hosting;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Preview.Configuration.Storage;
@@ -109,6 +110,69 @@ public sealed class UnreadableRecordTests
             await cluster.PassAsync(3 * s_ttl);
 
             Assert.Equal(1, await nodes.CountAsync(QueueFolder.Messages));
+        });
+
+    [Fact]
+    public Task Unreadable_deduplication_key_does_not_fail_the_enqueues_that_are_batched_with_it() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            (string path, Func<Coordination, Task> use) = await CreateAsync(cluster, instance, "deduplication key");
+            await cluster.Observer.SetDataAsync(path, "v2"u8.ToArray(), -1);
+
+            Task inFlight = instance.Queues.EnqueueAsync("bad", [s_message], null, default);
+            Task unreadable = use(instance);
+            Task other = instance.Queues.EnqueueAsync("bad", [s_message with { DeduplicationKey = "other" }], null, default);
+
+            await Assert.ThrowsAsync<WrongKindException>(() => unreadable);
+            await Task.WhenAll(inFlight, other);
+        });
+
+    [Fact]
+    public Task Unreadable_clock_fails_only_the_requests_that_need_it_until_it_is_readable() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            NewMessage delayed = new("1"u8.ToArray()) { Delay = TimeSpan.FromHours(1) };
+            await using (Coordination stopped = cluster.Start())
+            {
+                await stopped.Queues.EnqueueAsync("q", [delayed with { Priority = 9 }, new("2"u8.ToArray())], null, default);
+                await stopped.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_ttl, default);
+            }
+
+            Stat written = await cluster.Observer.SetDataAsync($"{Root}/clock", "v2"u8.ToArray(), -1);
+            Coordination instance = cluster.Start();
+
+            var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                instance.Queues.EnqueueAsync("q", [delayed], null, default)
+            );
+            await instance.Get<Sweeps>().RunAsync(default);
+            await cluster.PassAsync(4 * s_ttl);
+
+            Assert.Contains("newer version", error.Message, StringComparison.Ordinal);
+            Assert.Equal(0, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Leased));
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("good", s_lease, default));
+
+            // The version check shows that the instance has not written the znode.
+            await cluster.Observer.SetDataAsync($"{Root}/clock", "60000"u8.ToArray(), written.Version);
+            await instance.Queues.EnqueueAsync("q", [delayed], null, default);
+        });
+
+    [Theory]
+    [InlineData("lease")]
+    [InlineData("delivery")]
+    public Task Restore_reports_an_unreadable_lease_because_it_cannot_end_it(string kind) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using (Coordination stopped = cluster.Start())
+            {
+                await cluster.Observer.SetDataAsync((await CreateAsync(cluster, stopped, kind)).Path, "v2"u8.ToArray(), -1);
+            }
+
+            var log = new FakeLogCollector();
+            await RestoredLeases.ExpireAsync(cluster.Options(), long.MaxValue, cluster.Clock, log.NewFactory(), default);
+
+            FakeLogRecord error = Assert.Single(log.GetSnapshot(), line => line.Level == LogLevel.Error);
+            Assert.Contains("could not be ended", error.Message, StringComparison.Ordinal);
         });
 
     /// <summary>Stores a record, and returns its znode and a request that needs it.</summary>

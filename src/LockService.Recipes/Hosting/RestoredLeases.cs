@@ -90,8 +90,23 @@ internal sealed partial class RestoredLeases(Coordination instance, long restore
             async (session, token) => (session, await session.GetDataAsync(path, token)),
             cancellationToken
         );
-        bool isDelay = Holder.IsDelayNode(LeaseResource.NameOf(path));
-        if (node is not null && node.Stat.ModifiedZxid < restoredAtZxid && !isDelay && handler.ReadTtl(node) is not null)
+        string name = LeaseResource.NameOf(path);
+        if (node is null || node.Stat.ModifiedZxid >= restoredAtZxid || Holder.IsDelayNode(name))
+        {
+            return;
+        }
+
+        // A newer version would serve an unreadable lease again, so the operator must know about it.
+        bool isUnreadable =
+            handler.Type == LeaseType.Message
+                ? DeliveryRecord.Parse(node.Data) is null
+                : Lease.IsNode(name) && LeaseRecord.Parse(node.Data) is null;
+        if (isUnreadable)
+        {
+            throw LeaseRecord.Unreadable();
+        }
+
+        if (handler.ReadTtl(node) is not null)
         {
             await handler.ExpireAsync(client, path, node, cancellationToken);
         }

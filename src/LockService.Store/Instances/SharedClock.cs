@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using LockService.Store.Background;
+using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
@@ -37,8 +38,13 @@ namespace LockService.Store.Instances;
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>
-internal sealed class SharedClock(SessionManager sessions, CoordinationOptions options, TimeProvider clock, BackgroundWork background)
-    : IAsyncDisposable
+internal sealed class SharedClock(
+    SessionManager sessions,
+    CoordinationOptions options,
+    TimeProvider clock,
+    BackgroundWork background,
+    UnreadableLog unreadable
+) : IAsyncDisposable
 {
     /// <summary>How far an instance may extrapolate beyond the written value.</summary>
     internal static readonly TimeSpan MaxLead = TimeSpan.FromMilliseconds(MaxLeadMs);
@@ -82,6 +88,7 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
     private const char QuestionMark = '?';
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(250);
+    private static readonly string s_unreadableError = WrongKindException.UnreadableRecord("the shared clock").Message;
 
     private readonly string _path = $"{options.Root}/clock";
     private readonly BackgroundLoop _loop = new();
@@ -89,6 +96,7 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
     private TaskCompletionSource _nextSynchronization = NewSignal();
     private volatile Estimate? _estimate;
     private volatile WallReading? _wall;
+    private volatile bool _isUnreadable;
 
     /// <summary>The highest value that this instance has read from the znode or written to it.</summary>
     private long _written;
@@ -139,6 +147,9 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
     /// <summary>Whether this instance is synchronized, which means that it has a current estimate of the shared time.</summary>
     internal bool IsKnown => _estimate is { } estimate && LocalMs() < estimate.ValidUntil;
 
+    /// <summary>Whether the znode has data that this version cannot read. It is left unchanged, and this instance cannot synchronize.</summary>
+    internal bool IsUnreadable => _isUnreadable;
+
     /// <summary>Waits until this instance is synchronized. Starts the clock if no instance has needed it yet.</summary>
     /// <exception cref="StoreUnavailableException">The instance was not synchronized within the deadline of a request.</exception>
     internal async Task KnownAsync(CancellationToken cancellationToken)
@@ -160,7 +171,11 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
         }
         catch (TimeoutException e)
         {
-            throw new StoreUnavailableException("This instance could not synchronize its clock through the store in time.", e);
+            // Not a WrongKindException, on which callers would give up their own resource.
+            throw new StoreUnavailableException(
+                _isUnreadable ? s_unreadableError : "This instance could not synchronize its clock through the store in time.",
+                e
+            );
         }
     }
 
@@ -202,7 +217,14 @@ internal sealed class SharedClock(SessionManager sessions, CoordinationOptions o
         _maxOffsetMs = _fastReads >= FastReadsNeeded ? null : _maxOffsetMs - DriftMs;
         string text = Encoding.ASCII.GetString(read.Value.Data.Span);
         bool isQuestion = text.EndsWith(QuestionMark);
-        long value = long.Parse(text.TrimEnd(QuestionMark), NumberStyles.None, CultureInfo.InvariantCulture);
+        _isUnreadable = !long.TryParse(text.TrimEnd(QuestionMark), NumberStyles.None, CultureInfo.InvariantCulture, out long value);
+        if (_isUnreadable)
+        {
+            unreadable.Report(_path, s_unreadableError);
+            await WaitForChangeAsync(watch, MaxLeadMs, stop);
+            return;
+        }
+
         if (value > _written)
         {
             Volatile.Write(ref _written, value);

@@ -90,7 +90,7 @@ internal sealed class DeliverySweep(
                 {
                     deliveries.Observe(tree.Delivery(name), version, record);
                 }
-                else if (record.State == DeliveryState.Delayed)
+                else if (record.State == DeliveryState.Delayed && !sharedClock.IsUnreadable)
                 {
                     await sharedClock.KnownAsync(cancellationToken);
                     long left = Math.Clamp(record.DueAt + MarginMs - sharedClock.Now, 0, record.LeaseMs);

@@ -84,7 +84,10 @@ internal sealed class EnqueueBatcher(
                 return;
             }
 
-            EnqueueBatch batch = await NewBatchAsync(queue.Tail ?? await queue.FindAsync(deadline), CurrentBatch, readsKeys, deadline);
+            if (await TryNewBatchAsync(readsKeys, deadline) is not { } batch)
+            {
+                continue;
+            }
 
             // A request that does not fit must not be rejected before the attempt has committed: a request that took its capacity may turn
             // out to be a retry or to exceed a quota, and then the queue was never full.
@@ -114,6 +117,27 @@ internal sealed class EnqueueBatcher(
                     await UpdateTailAsync(batch.Tree, conflict, deadline);
                     break;
             }
+        }
+    }
+
+    /// <returns>Null if a deduplication key is unreadable. The requests with that key have then failed, and the others try again.</returns>
+    private async Task<EnqueueBatch?> TryNewBatchAsync(bool readsKeys, Deadline deadline)
+    {
+        VersionedTail? tail = queue.Tail ?? await queue.FindAsync(deadline);
+        try
+        {
+            return await NewBatchAsync(tail, CurrentBatch, readsKeys, deadline);
+        }
+        catch (WrongKindException e) when (tail is not null)
+        {
+            List<PendingEnqueue> affected = CurrentBatch.FindAll(request => request.KeyPaths(tail.Tree).Contains(e.Znode));
+            if (affected.Count == 0)
+            {
+                throw;
+            }
+
+            affected.FailAll(e);
+            return null;
         }
     }
 

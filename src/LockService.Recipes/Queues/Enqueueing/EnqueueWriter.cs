@@ -98,16 +98,26 @@ internal sealed class EnqueueWriter(
     private async Task<StoredKey?[]> ReadKeysAsync(QueueReader reader, QueueTree tree, string[] paths, CancellationToken cancellationToken)
     {
         NodeData?[] nodes = await reader.GetDataAsync(paths, latest: true, cancellationToken);
-        return await Task.WhenAll(nodes.Select(InterpretAsync));
+        return await Task.WhenAll(paths.Zip(nodes, InterpretAsync));
 
-        async Task<StoredKey?> InterpretAsync(NodeData? node)
+        async Task<StoredKey?> InterpretAsync(string path, NodeData? node)
         {
             if (node is null)
             {
                 return null;
             }
 
-            string? id = await reader.FindOriginalAsync(node, sharedClock.Now, cancellationToken);
+            string? id;
+            try
+            {
+                id = await reader.FindOriginalAsync(node, sharedClock.Now, cancellationToken);
+            }
+            catch (WrongKindException e)
+            {
+                // The path lets the batcher fail only the requests that have this key.
+                throw new WrongKindException(e.Message) { Znode = path };
+            }
+
             bool lastsUntilAcked = Deduplication.Parse(node.Data) is { ExpiresAt: 0 };
             return new StoredKey(
                 node.Stat.Version,
