@@ -5239,6 +5239,12 @@ components:
           items:
             type: string
           description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of groups that have members.
     GroupMemberReply:
       required:

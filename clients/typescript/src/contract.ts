@@ -1920,6 +1920,8 @@ export interface components {
             next: null | string;
             /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
         /** @description The publicly visible information about a group member. */
         GroupMemberReply: {

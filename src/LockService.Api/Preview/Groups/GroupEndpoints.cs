@@ -163,7 +163,9 @@ internal static class GroupEndpoints
             (prefix, after, limit) => groups.ListAsync(prefix, after, limit, cancellationToken),
             group => group.Name
         );
-        return TypedResults.Ok(new GroupListReply([.. page.Items.Select(group => group.ToReply())], page.Next, page.Prefixes));
+        return TypedResults.Ok(
+            new GroupListReply([.. page.Items.Select(group => group.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
     /// <summary>Watch a group</summary>

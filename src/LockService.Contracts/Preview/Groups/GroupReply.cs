@@ -33,10 +33,12 @@ public sealed record GroupMemberReply(
 /// <param name="Prefixes">
 /// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
 /// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record GroupListReply(
     [property: Required] IReadOnlyList<GroupReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
 /// <summary>The data of a group event. The `resync` event carries the group's state instead.</summary>
