@@ -138,8 +138,9 @@ internal sealed class TokenAuthentication(
                 $"The token is for the audience {Quote(string.Join(", ", token.Audiences))}, not for this service.",
             SecurityTokenInvalidIssuerException => $"The token's issuer {Quote(token.Issuer)} is not the expected one.",
             SecurityTokenNoExpirationException => "The token has no expiry time.",
+            // If the signing key is unknown, the library reports the expiry first. So the name may be forged.
             SecurityTokenExpiredException when token.TryGetClaim(access.Value.TokenNameClaim, out Claim? name) =>
-                $"The token of the principal {Quote(name.Value)} expired at {token.ValidTo:u}.",
+                $"The token claims to be for {Quote(name.Value)}, and expired at {token.ValidTo:u}.",
             SecurityTokenExpiredException => $"The token expired at {token.ValidTo:u}.",
             SecurityTokenNotYetValidException => $"The token is not valid before {token.ValidFrom:u}.",
             _ => $"The token is invalid ({failure?.GetType().Name}).",

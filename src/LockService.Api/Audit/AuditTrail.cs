@@ -11,9 +11,15 @@ namespace LockService.Api.Audit;
 /// <param name="write">Writes to the console or the audit file. Throws if it fails.</param>
 /// <param name="gate">The lock that all writers of that output hold, so that lines do not interleave.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="textLog">Receives the warnings about dropped entries if the audit log is text; null to write them as JSON lines.</param>
-internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, TimeProvider clock, ILogger? textLog = null)
-    : IAsyncDisposable
+/// <param name="log">Receives an error when the output begins to fail.</param>
+/// <param name="isText">Whether the audit log is text. Warnings about dropped entries then go to <paramref name="log"/> instead of JSON lines.</param>
+internal sealed partial class AuditTrail(
+    Action<ReadOnlySpan<byte>> write,
+    object gate,
+    TimeProvider clock,
+    ILogger log,
+    bool isText = false
+) : IAsyncDisposable
 {
     /// <summary>The maximum size of buffered changes, about 20,000 lines.</summary>
     internal const int MaxChangeBytes = 8 * 1024 * 1024;
@@ -48,8 +54,6 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
 
     /// <summary>How long shutdown waits for the remaining lines to be written.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
-
-    private static readonly byte[] s_lineFeed = "\n"u8.ToArray();
 
     private readonly Lock _lines = new();
     private ArrayBufferWriter<byte> _waiting = new();
@@ -166,7 +170,7 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
         {
             await Task.Delay(s_collecting, clock);
             TakeWaiting();
-            for (ReadOnlyMemory<byte> before = default; !TryWrite(before); before = s_lineFeed)
+            for (bool isRetry = false; !TryWrite(isRetry); isRetry = true)
             {
                 await Task.Delay(s_pause, clock);
             }
@@ -210,9 +214,9 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
 
     private void Warn(string message)
     {
-        if (textLog is not null)
+        if (isText)
         {
-            LogDropped(textLog, message);
+            LogDropped(log, message);
             return;
         }
 
@@ -231,25 +235,33 @@ internal sealed partial class AuditTrail(Action<ReadOnlySpan<byte>> write, objec
     [LoggerMessage(3, LogLevel.Warning, "The audit log is incomplete: {Detail}")]
     private static partial void LogDropped(ILogger log, string detail);
 
+    [LoggerMessage(4, LogLevel.Error, "The audit log cannot be written: {Reason}")]
+    private static partial void LogFailed(ILogger log, string reason);
+
     /// <returns>
     /// False if the write failed. It may have been partial, so the caller retries the whole batch after a newline that ends any truncated
     /// line.
     /// </returns>
-    private bool TryWrite(ReadOnlyMemory<byte> before)
+    private bool TryWrite(bool isRetry)
     {
         try
         {
             lock (gate)
             {
-                write(before.Span);
+                write(isRetry ? "\n"u8 : []);
                 write(_written.WrittenSpan);
             }
 
             return true;
         }
-        catch (Exception)
+        catch (Exception e)
         {
             // Audit lines must survive any kind of output failure, so the caller always retries.
+            if (!isRetry)
+            {
+                LogFailed(log, e.Message);
+            }
+
             return false;
         }
     }

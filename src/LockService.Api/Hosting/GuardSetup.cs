@@ -97,20 +97,19 @@ internal static class GuardSetup
     private static AuditTrail OpenTrail(IServiceProvider services)
     {
         TimeProvider clock = services.GetRequiredService<TimeProvider>();
+        ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(AuditMiddleware.Category);
         if (services.GetOptions<GuardOptions>().AuditFile is null)
         {
-            ILogger? textLog = services.GetOptions<ServerOptions>().HasJsonLogs
-                ? null
-                : services.GetRequiredService<ILoggerFactory>().CreateLogger(AuditMiddleware.Category);
+            bool isText = !services.GetOptions<ServerOptions>().HasJsonLogs;
 
             // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
-            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock, textLog);
+            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock, log, isText);
         }
 
         // The empty write makes the start fail if the file cannot be written.
         AuditFile file = services.GetRequiredService<AuditFile>();
         file.Write([]);
-        return new AuditTrail(file.Write, file, clock);
+        return new AuditTrail(file.Write, file, clock, log);
     }
 
     /// <summary>

@@ -144,7 +144,7 @@ public sealed class TokenAuthenticationTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Log_names_the_principal_of_an_expired_key_or_token_but_not_of_a_forged_one()
+    public async Task Log_names_the_principal_of_an_expired_key_or_token_but_not_of_a_wrong_secret_or_signature()
     {
         TestKey expired = TestKey.New(DateTimeOffset.UnixEpoch);
         string id = expired.Text.Split('.')[0];

@@ -16,7 +16,7 @@ public sealed partial class AuditTrailTests
     public async Task Changes_are_dropped_last_and_dropped_lines_are_counted()
     {
         using var output = new StuckStream();
-        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System, new FakeLogger());
         byte[] line = Encoding.ASCII.GetBytes(new string('x', 1023) + "\n");
         trail.Add(AuditCategory.Change, line);
         await Eventually.TrueAsync("the output is stuck", () => output.IsReached);
@@ -46,7 +46,7 @@ public sealed partial class AuditTrailTests
     {
         using var output = new Output();
         var clock = new FakeTimeProvider();
-        await using var trail = new AuditTrail(output.Write, new object(), clock);
+        await using var trail = new AuditTrail(output.Write, new object(), clock, new FakeLogger());
 
         Assert.Equal(AuditTrail.MaxRejectionsPerClient, Enumerable.Range(0, 1_000).Count(_ => trail.TryCountRejection("noisy")));
         Assert.Equal(
@@ -70,7 +70,7 @@ public sealed partial class AuditTrailTests
         using var output = new Output();
         var clock = new FakeTimeProvider();
         var log = new FakeLogger();
-        await using var trail = new AuditTrail(output.Write, new object(), clock, log);
+        await using var trail = new AuditTrail(output.Write, new object(), clock, log, isText: true);
 
         for (int i = 0; i < 500; i++)
         {
@@ -89,7 +89,7 @@ public sealed partial class AuditTrailTests
     {
         using var output = new Output();
         var clock = new FakeTimeProvider();
-        await using var trail = new AuditTrail(output.Write, new object(), clock);
+        await using var trail = new AuditTrail(output.Write, new object(), clock, new FakeLogger());
 
         Assert.Equal(AuditTrail.MaxExpiries, Enumerable.Range(0, AuditTrail.MaxExpiries + 250).Count(_ => trail.TryCountExpiry()));
         Assert.True(trail.TryCountRejection("late"));
@@ -104,10 +104,11 @@ public sealed partial class AuditTrailTests
     }
 
     [Fact]
-    public async Task Failed_write_is_retried_without_losing_lines()
+    public async Task Failed_write_is_logged_and_retried_without_losing_lines()
     {
         using var output = new FullDisk();
-        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
+        var log = new FakeLogger();
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System, log);
 
         trail.Add(AuditCategory.Change, "first\n"u8);
         await Eventually.TrueAsync("a write has failed", () => output.Failures > 0);
@@ -115,6 +116,7 @@ public sealed partial class AuditTrailTests
 
         await Eventually.TrueAsync("all lines are written", () => output.Text.EndsWith("second\n", StringComparison.Ordinal));
         Assert.Equal(["fir", "first", "second", ""], output.Text.Split('\n'));
+        Assert.Equal("The audit log cannot be written: No space left on device", Assert.Single(log.Collector.GetSnapshot()).Message);
     }
 
     [GeneratedRegex("0 changes and ([0-9]+) other requests were dropped")]
