@@ -80,6 +80,9 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// <summary><see cref="Instances"/> and <see cref="Idle"/>.</summary>
     internal IReadOnlyList<Instance> AllInstances => Idle is null ? Instances : [.. Instances, Idle];
 
+    /// <summary>The bugs that the instances have logged. Each is a violation.</summary>
+    internal IEnumerable<string> Bugs => AllInstances.SelectMany(instance => instance.Bugs);
+
     /// <summary>The number of times that a server has started from a backdated snapshot.</summary>
     internal int FuzzyRestarts { get; set; }
 

@@ -93,7 +93,7 @@ public sealed class DeposedLeaderTests
             }
         }
 
-        return violations;
+        return [.. violations, .. cluster.Bugs];
     }
 
     /// <summary>Starts a second instance. The one with the lower id writes the shared clock, so only the other one is idle.</summary>

@@ -27,6 +27,6 @@ public sealed class FrozenInstanceTests
             async () => (result = await scenario.TryAsync($"{Guid.NewGuid():N}", TimeSpan.Zero, CancellationToken.None)) is not null,
             TimeSpan.FromMinutes(2)
         );
-        return result!.Violation is { } violation ? [violation] : [];
+        return result!.Violation is { } violation ? [violation, .. cluster.Bugs] : [.. cluster.Bugs];
     }
 }

@@ -37,6 +37,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
         CheckReport report = Check();
         output.WriteLine(report.ToString());
         Assert.Empty(report.Violations);
+        Assert.Empty(cluster.Bugs);
         Assert.Equal(2, report.Figures["handovers"]);
 
         CheckReport Check() => standbys.Check(new FaultTimeline { Writes = pulse.Writes() })[0];

@@ -74,7 +74,7 @@ public sealed class RollingRestartTests
 
         await replicas.CompareAsync();
         await cluster.Instances[0].StartAsync();
-        return [.. await CheckAsync(first, leases), .. replicas.Report().Violations];
+        return [.. await CheckAsync(first, leases), .. replicas.Report().Violations, .. cluster.Bugs];
     }
 
     /// <summary>Uses every kind of resource whose znode has children, removes it, and uses it again.</summary>

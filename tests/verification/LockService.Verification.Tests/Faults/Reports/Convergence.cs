@@ -45,8 +45,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     /// Returns the violations and figures collected so far. They include the bugs that an instance has logged, because
     /// its clients see at most an unknown outcome, which the other checkers accept.
     /// </summary>
-    internal CheckReport Report() =>
-        new("convergence", [.. _violations, .. cluster.AllInstances.SelectMany(instance => instance.Bugs)], _figures);
+    internal CheckReport Report() => new("convergence", [.. _violations, .. cluster.Bugs], _figures);
 
     /// <summary>Undoes any remaining fault. This is a safety net, because every nemesis should have undone its own.</summary>
     internal async Task RepairAsync()
