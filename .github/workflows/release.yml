@@ -3,11 +3,14 @@ name: Release
 on:
   push:
     tags: ["v*"]
+  # A rehearsal, which tests and builds everything and publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 env:
+  # Optional. Without it, the image is released only as an archive.
   REGISTRY: ${{ vars.CONTAINER_REGISTRY }}
 
 # Only the last job may publish, and it starts when everything has been tested and built.
@@ -20,11 +23,15 @@ jobs:
         with:
           persist-credentials: false
       - name: Check that the tag matches the version
-        run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
+        if: github.event_name == 'push'
+        run: |
+          grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
+          grep -Fx "ARG VERSION=${GITHUB_REF_NAME#v}" Dockerfile
       - name: Check that the release has a baseline
+        if: github.event_name == 'push'
         run: test -d "tests/integration/baselines/${GITHUB_REF_NAME#v}"
-      - name: Check that the registry is set
-        run: echo "${REGISTRY:?Set the repository variable CONTAINER_REGISTRY, as docs/CONTRIBUTING.md describes.}"
+      - name: Check that deploy/set-repository.sh has set the repository's address
+        run: grep -iF "<RepositoryUrl>$GITHUB_SERVER_URL/$GITHUB_REPOSITORY</RepositoryUrl>" Directory.Build.props
 
   ci:
     needs: check
@@ -42,6 +49,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Point the chart to the released image
+        if: env.REGISTRY != ''
         run: |
           sed -i "s|^  repository: .*|  repository: $REGISTRY/${GITHUB_REPOSITORY,,}|" deploy/helm/values.yaml
       # Built on Debian 12, so that the native executables do not depend on the runner's newer glibc. Those for arm64 are cross-compiled.
@@ -79,6 +87,7 @@ jobs:
 
   # If a step fails, run this job again. The release stays a draft until the last step.
   publish:
+    if: github.event_name == 'push'
     needs: [ci, packages, image]
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -90,13 +99,24 @@ jobs:
       GH_REPO: ${{ github.repository }}
     steps:
       - uses: actions/download-artifact@v4
+      - name: Add the image to the packages
+        working-directory: packages
+        run: |
+          cp ../image/image.tar lockservice-image.oci.tar
+          sha256sum lockservice-image.oci.tar >> SHA256SUMS
       - name: Attach the packages to a draft release
         run: |
           gh release view "$GITHUB_REF_NAME" > /dev/null || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes
           gh release upload "$GITHUB_REF_NAME" packages/* --clobber
       - name: Push the image
+        if: env.REGISTRY != ''
         run: |
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           skopeo copy --all oci-archive:image/image.tar "docker://$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+      # "go get" finds the version of a module in a subdirectory by a tag with that directory as its prefix.
+      - name: Tag the Go client
+        run: |
+          tag=tags/clients/go/$GITHUB_REF_NAME
+          gh api --silent "repos/$GH_REPO/git/ref/$tag" || gh api --silent "repos/$GH_REPO/git/refs" -f ref="refs/$tag" -f sha="$GITHUB_SHA"
       - name: Publish the release
         run: gh release edit "$GITHUB_REF_NAME" --draft=false

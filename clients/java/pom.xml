@@ -15,6 +15,15 @@
       <name>MIT</name>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The LockService contributors</name>
+    </developer>
+  </developers>
+  <scm>
+    <url>https://example.com/lockservice/lockservice</url>
+    <connection>scm:git:https://example.com/lockservice/lockservice.git</connection>
+  </scm>
 
   <!-- mvn-debian.sh overrides these versions with the ones that Debian 12 packages. -->
   <properties>

@@ -27,6 +27,9 @@ public sealed class InstallationTests
     public Task GitHub_workflows_pass_actionlint() => Shell.RunAsync("workflows.sh");
 
     [Fact]
+    public Task Setting_the_repository_address_leaves_no_placeholder() => Shell.RunAsync("set-repository.sh");
+
+    [Fact]
     public Task Documented_manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
 
     [Fact]

@@ -12,7 +12,7 @@ for run in 1 2; do
   eventually podman healthcheck run lockservice
   increments_to $run "http://127.0.0.1:$PORT"
   curl -fsS -o /dev/null "http://127.0.0.1:$PORT/openapi.json"
-  [[ $(podman logs lockservice) != *'have rights in /data'* ]]
+  [[ $(podman logs lockservice) != *'Other users can access'* ]]
   podman stop --time 60 lockservice
   [[ $(podman wait lockservice) == 0 ]]
   podman rm lockservice
