@@ -73,13 +73,14 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#zookeeperslow
 
       # The excluded codes are ordinary results: a resource is busy, a bound or a condition holds, or something does not exist.
+      # The excluded routes read a lease, and report with lease-lost that it has ended.
       - alert: RequestsRejected
         expr: |-
           60 * sum by (job, namespace, error_type) (rate(http_server_request_duration_seconds_count{job="lockservice",
             http_response_status_code=~"4..", error_type!="",
             error_type!~"lock-held|no-permits|not-elected|not-loaded|in-use|message-leased|idempotency-in-progress",
             error_type!~"counter-out-of-range|rate-limited|too-few-members|precondition-failed",
-            error_type!~"not-found|message-not-found"}[5m]))
+            error_type!~"not-found|message-not-found", http_route!~"/v1/leases/[{].*"}[5m]))
           > 0.5 # rejectionsPerMinute
           and 60 * sum by (job, namespace, error_type) (rate(http_server_request_duration_seconds_count{job="lockservice"}[5m] offset 5m))
           > 0.5 # rejectionsPerMinute

@@ -104,6 +104,7 @@ tests:
       - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="404", error_type="not-found"}', values: 0+600x30 }
       - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="429", error_type="overloaded"}', values: 0x10 500+500x2 1500x5 1501x10 }
       - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="410", error_type="lease-lost"}', values: 0x4 1x4 2x4 3x4 4x4 5x5 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", http_response_status_code="410", error_type="lease-lost", http_route="/v1/leases/{leaseId}"}', values: 0+600x30 }
     promql_expr_test:
       - expr: count by (error_type) (count_over_time(ALERTS{alertname="RequestsRejected", alertstate="firing"}[30m]))
         eval_time: 30m
