@@ -47,7 +47,7 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
     private readonly Dictionary<IPAddress, int> _addresses = [];
 
     /// <summary>A connection holds a permit from <see cref="ArriveAsync"/> until <see cref="ServeAsync"/> has counted it.</summary>
-    private readonly SemaphoreSlim _uncounted = new(ConnectionLimits.MaxUncounted);
+    private readonly SemaphoreSlim _uncounted = new(limits.MaxUncounted);
 
     private long _inUse;
     private long? _loggedAt;

@@ -7,8 +7,8 @@ namespace LockService.Api.Settings;
 /// </remarks>
 internal sealed class ConnectionLimits
 {
-    /// <summary>The maximum number of sockets that have been accepted, but do not count as pending or in use yet.</summary>
-    internal const int MaxUncounted = 64;
+    /// <summary>The file descriptors that are reserved for <see cref="MaxUncounted"/>.</summary>
+    private const int MinUncounted = 64;
 
     /// <summary>Even at 10,000 new connections per second, each has 100 ms to send its request.</summary>
     private const int DefaultMinPending = 1000;
@@ -27,10 +27,11 @@ internal sealed class ConnectionLimits
     internal ConnectionLimits(ServerOptions options, int openFiles)
     {
         OpenFiles = openFiles;
-        NeededFiles = options.MaxConnections + DefaultMinPending + MaxUncounted + OwnFiles;
-        int sockets = Math.Max(MinSockets, openFiles - MaxUncounted - OwnFiles);
+        NeededFiles = options.MaxConnections + DefaultMinPending + MinUncounted + OwnFiles;
+        int sockets = Math.Max(MinSockets, openFiles - MinUncounted - OwnFiles);
         MaxConnections = Math.Min(options.MaxConnections, sockets - Math.Min(DefaultMinPending, sockets / 4));
         MinPending = Math.Min(DefaultMinPending, sockets - MaxConnections);
+        MaxUncounted = MinUncounted + (sockets - MaxConnections - MinPending);
         AreLowered = MaxConnections < options.MaxConnections;
 
         // With few connections, waiters would easily take them all. Leave a quarter for the calls that do not wait.
@@ -54,4 +55,10 @@ internal sealed class ConnectionLimits
 
     /// <summary>The connections that are accepted beyond <see cref="MaxConnections"/>, for probes, renewals and releases.</summary>
     internal int MinPending { get; }
+
+    /// <summary>The maximum number of sockets that have been accepted, but do not count as pending or in use yet.</summary>
+    /// <remarks>
+    /// It includes all spare file descriptors. In a surge, a small number would leave health probes waiting in the listen backlog.
+    /// </remarks>
+    internal int MaxUncounted { get; }
 }

@@ -19,4 +19,13 @@ public sealed class ConnectionLimitsTests
 
         Assert.Equal((connections, pending, waiters), (limits.MaxConnections, limits.MinPending, limits.MaxWaiters));
     }
+
+    [Theory]
+    [InlineData(256, 64)]
+    [InlineData(1024, 64)]
+    [InlineData(11_424, 64)]
+    [InlineData(20_000, 8640)]
+    [InlineData(int.MaxValue, int.MaxValue - 11_360)]
+    public void Burst_of_new_connections_may_use_the_spare_files(int openFiles, int uncounted) =>
+        Assert.Equal(uncounted, new ConnectionLimits(new ServerOptions(), openFiles).MaxUncounted);
 }
