@@ -14,7 +14,9 @@ public sealed class MultiplexingTests
         await using InProcessService service = await InProcessService.StartOnAsync(
             "",
             InProcessService.WithHttp2,
-            "--LockService:Store=memory"
+            "--LockService:Store=memory",
+            // These fit into 1,024 open files, so the limit on waiters is not lowered.
+            "--LockService:MaxConnections=100"
         );
         await service.ReadyAsync();
         var client = new Caller(service.Http2);

@@ -77,7 +77,7 @@ public sealed class SettingsValidationTests : IDisposable
         );
 
         Assert.Null(services.GetOptions<AccessOptions>().KeyFile);
-        Assert.Equal(10_000, services.GetCoordinationOptions().MaxWaiters);
+        Assert.Equal(10_000, services.GetOptions<ServerOptions>().MaxWaiters);
     }
 
     [Fact]
