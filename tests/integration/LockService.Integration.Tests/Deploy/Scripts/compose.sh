@@ -1,7 +1,9 @@
 source "$SCRIPTS/containers.sh"
 build_image --tag docker.io/library/lockservice
 export DOCKER_HOST=unix://$PWD/podman.sock
-podman system service --time=0 "$DOCKER_HOST" &
+# Podman 4.3's Docker API swaps the soft and the hard value of a default limit, so here both are 1,024 open files.
+sed 's/nofile=1024:[0-9]*/nofile=1024:1024/' "$CONTAINERS_CONF" > api.conf
+CONTAINERS_CONF=$PWD/api.conf podman system service --time=0 "$DOCKER_HOST" &
 eventually test -S podman.sock
 while sleep 2; do
   podman ps --quiet | xargs -r -n 1 podman healthcheck run || true
