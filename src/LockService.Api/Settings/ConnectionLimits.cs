@@ -10,6 +10,9 @@ internal sealed class ConnectionLimits
     /// <summary>The file descriptors that are reserved for <see cref="MaxUncounted"/>.</summary>
     private const int MinUncounted = 64;
 
+    /// <summary>Bounds the memory of uncounted sockets during a flood, because the limit on open files can be a million or more.</summary>
+    private const int MaxSpareFiles = 10_000;
+
     /// <summary>Even at 10,000 new connections per second, each has 100 ms to send its request.</summary>
     private const int DefaultMinPending = 1000;
 
@@ -31,7 +34,7 @@ internal sealed class ConnectionLimits
         int sockets = Math.Max(MinSockets, openFiles - MinUncounted - OwnFiles);
         MaxConnections = Math.Min(options.MaxConnections, sockets - Math.Min(DefaultMinPending, sockets / 4));
         MinPending = Math.Min(DefaultMinPending, sockets - MaxConnections);
-        MaxUncounted = MinUncounted + (sockets - MaxConnections - MinPending);
+        MaxUncounted = MinUncounted + Math.Min(MaxSpareFiles, sockets - MaxConnections - MinPending);
         AreLowered = MaxConnections < options.MaxConnections;
 
         // With few connections, waiters would easily take them all. Leave a quarter for the calls that do not wait.
@@ -58,7 +61,7 @@ internal sealed class ConnectionLimits
 
     /// <summary>The maximum number of sockets that have been accepted, but do not count as pending or in use yet.</summary>
     /// <remarks>
-    /// It includes all spare file descriptors. In a surge, a small number would leave health probes waiting in the listen backlog.
+    /// It includes spare file descriptors. In a surge, a small number would leave health probes waiting in the listen backlog.
     /// </remarks>
     internal int MaxUncounted { get; }
 }

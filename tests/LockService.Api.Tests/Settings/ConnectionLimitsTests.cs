@@ -25,7 +25,7 @@ public sealed class ConnectionLimitsTests
     [InlineData(1024, 64)]
     [InlineData(11_424, 64)]
     [InlineData(20_000, 8640)]
-    [InlineData(int.MaxValue, int.MaxValue - 11_360)]
+    [InlineData(int.MaxValue, 10_064)]
     public void Burst_of_new_connections_may_use_the_spare_files(int openFiles, int uncounted) =>
         Assert.Equal(uncounted, new ConnectionLimits(new ServerOptions(), openFiles).MaxUncounted);
 }
