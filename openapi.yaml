@@ -4674,7 +4674,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: 'A page of configuration keys, read as one consistent snapshot.'
@@ -4742,7 +4742,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of counters.
@@ -4938,7 +4938,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of elections that have a leader.
@@ -5242,7 +5242,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of groups that have members.
@@ -5856,7 +5856,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: 'A page of locks that are held, or in their lock delay.'
@@ -6611,7 +6611,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of queues.
@@ -6821,7 +6821,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of the rate limits from which tokens were taken recently.
@@ -7147,7 +7147,7 @@ components:
         unreadable:
           type: array
           items:
-            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
             $ref: '#/components/schemas/UnreadableReply'
           description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of semaphores.
@@ -7635,7 +7635,7 @@ components:
           minLength: 1
           type: string
           description: 'What is wrong, and how to fix it.'
-      description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+      description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group.'
     UnsupportedMediaTypeProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'

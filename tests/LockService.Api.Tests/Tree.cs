@@ -18,6 +18,15 @@ internal sealed class Tree : IAsyncDisposable
         return new Tree(client);
     }
 
+    /// <summary>Overwrites the children of a znode with data that the service cannot read.</summary>
+    internal async Task MakeChildrenUnreadableAsync(string path)
+    {
+        foreach (string name in (await _client.GetChildrenAsync(path))!.Names)
+        {
+            await _client.SetDataAsync($"{path}/{name}", "v2"u8.ToArray(), -1);
+        }
+    }
+
     /// <summary>
     /// Returns the paths of all locks, counters, queues and idempotency records, and of all znodes outside the service's root.
     /// </summary>

@@ -3332,7 +3332,7 @@ export interface components {
             /** @constant */
             code: "unauthenticated";
         };
-        /** @description A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it. */
+        /** @description A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it, unless it is a group. */
         UnreadableReply: {
             /** @description The name of the resource. */
             name: string;

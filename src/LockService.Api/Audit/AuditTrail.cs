@@ -256,12 +256,12 @@ internal sealed partial class AuditTrail(
         }
         catch (Exception e)
         {
-            // Audit lines must survive any kind of output failure, so the caller always retries.
             if (!isRetry)
             {
                 LogFailed(log, e.Message);
             }
 
+            // Audit lines must survive any kind of output failure, so the caller always retries.
             return false;
         }
     }

@@ -171,7 +171,7 @@ internal sealed class SharedClock(
         }
         catch (TimeoutException e)
         {
-            // Not a WrongKindException, on which callers would give up their own resource.
+            // A WrongKindException would make callers treat their own record as unreadable, and abandon a cleanup or report a lost lease.
             throw new StoreUnavailableException(
                 _isUnreadable ? s_unreadableError : "This instance could not synchronize its clock through the store in time.",
                 e

@@ -92,6 +92,7 @@ internal sealed class DeliverySweep(
                 }
                 else if (record.State == DeliveryState.Delayed && !sharedClock.IsUnreadable)
                 {
+                    // With an unreadable clock this would throw, and the remaining leases of the queue would never be tracked.
                     await sharedClock.KnownAsync(cancellationToken);
                     long left = Math.Clamp(record.DueAt + MarginMs - sharedClock.Now, 0, record.LeaseMs);
                     delays.Add(tree.Delivery(name), version, TimeSpan.FromMilliseconds(left));

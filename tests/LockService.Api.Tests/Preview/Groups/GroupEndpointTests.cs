@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Preview.Groups;
@@ -28,6 +29,23 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         Assert.Equal(("""{"at":[1,null]}""", 2), (member["data"]!.ToJsonString(), (int)member["weight"]!));
         Response lease = (await fixture.Caller.GetAsync($"/v1/leases/{joined.Text("leaseId")}")).Expect(200);
         Assert.Equal(("group", "worker-3"), (lease.Text("kind"), lease.Text("owner")));
+    }
+
+    [Fact]
+    public async Task List_reports_an_unreadable_group_beside_the_readable_groups()
+    {
+        await using TestServer store = await TestServer.StartInMemoryAsync();
+        await using InProcessService service = await InProcessService.StartOnAsync(store.ConnectString);
+        await service.ReadyAsync();
+        await using Tree tree = await Tree.OpenAsync(store.ConnectString);
+        (await service.Caller.PostAsync("/v1/groups/bad/join", """{"member":"a","ttlMs":600000}""")).Expect(200);
+        (await service.Caller.PostAsync("/v1/groups/good/join", """{"member":"a","ttlMs":600000}""")).Expect(200);
+        await tree.MakeChildrenUnreadableAsync("/lockservice/groups/bad");
+
+        Response list = (await service.Caller.GetAsync("/v1/groups")).Expect(200);
+
+        Assert.Equal("good", (string?)Assert.Single(list.Json["items"]!.AsArray())!["name"]);
+        Assert.Equal("bad", (string?)Assert.Single(list.Json["unreadable"]!.AsArray())!["name"]);
     }
 
     [Fact]
