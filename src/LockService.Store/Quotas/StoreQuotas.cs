@@ -32,6 +32,7 @@ namespace LockService.Store.Quotas;
 internal sealed class StoreQuotas
 {
     /// <summary>The <c>Retry-After</c> for a storage limit. When capacity returns is unknown: it depends on deletions and expiry.</summary>
+    /// <remarks>The client libraries take a shorter value for throttling, and retry the call.</remarks>
     internal static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
     private const string RecordAdvice =
