@@ -9,6 +9,7 @@ import re
 import threading
 import time
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
@@ -31,7 +32,7 @@ class Request:
     instance: int = 0
     at: float = field(default_factory=time.monotonic)
 
-    @property
+    @cached_property
     def path(self) -> str:
         return urlsplit(self.target).path
 
@@ -89,6 +90,8 @@ class Model:
         self._delivered: dict[str, dict[str, Any]] = {}
 
     def answer(self, request: Request) -> Response:
+        if request.path == "/readyz":
+            return reply(status="ready")
         _, kind, *name = request.parts
         if len(name) == 2:
             verb = name.pop()
@@ -118,7 +121,8 @@ class Model:
     def _wait(self, request: Request, seconds: float) -> bool:
         """Waits for a change. Returns False on timeout, or if a retry has superseded the request."""
         values = re.search(r"wait=(\d+)", request.headers.get("prefer", ""))
-        allowed = int(values[1]) if values else request.json().get("waitMs", 0) / 1000
+        wait_ms = int(request.query.get("waitMs", request.json().get("waitMs", 0)))
+        allowed = int(values[1]) if values else wait_ms / 1000
         left = request.at + allowed - time.monotonic()
         is_latest = self._latest.get(request.headers.get("idempotency-key", ""), request) is request
         if left <= 0 or not is_latest:
@@ -208,6 +212,9 @@ class Model:
         return reply(name=name, value=self._counters[name], previous=previous)
 
     def _counters_get(self, request: Request, name: str) -> Response:
+        while "atLeast" in request.query and self._counters.get(name, 0) < int(request.query["atLeast"]):
+            if not self._wait(request, 60):
+                return problem(409, "counter-out-of-range") if name in self._counters else problem(404, "not-found")
         if name not in self._counters:
             return problem(404, "not-found")
         return reply(name=name, value=self._counters[name], version=1, modifiedAt=TIME)
@@ -225,6 +232,9 @@ class Model:
             return problem(404, "not-found")
         version, value = self._config[key]
         return Response(200, {"Content-Type": "application/json", "ETag": f'"{version}"'}, value)
+
+    def _once_post(self, request: Request, key: str) -> Response:
+        return reply(key=key, role="reader", value=1, ageMs=0)  # Every value is cached.
 
     def _rate_limits_take(self, request: Request, name: str) -> Response:
         self._taken[name] = taken = self._taken.get(name, 0) + 1

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import re
 import signal
 import subprocess
@@ -12,12 +13,12 @@ import tempfile
 import threading
 import time
 import uuid
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
-from model import Request
 from scripted import Service, applies_to
 
 TIMEOUT = 120.0
@@ -31,6 +32,14 @@ class Failure(Exception):
     pass
 
 
+def wait_until(is_true: Callable[[], object], what: str) -> None:
+    deadline = time.monotonic() + TIMEOUT
+    while not is_true():
+        if time.monotonic() > deadline:
+            raise Failure(f"Timed out waiting for {what}")
+        time.sleep(0.05)
+
+
 class Driver:
     """The driver process, which wraps the client under test."""
 
@@ -40,9 +49,9 @@ class Driver:
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, encoding="utf-8"
         )
 
-    def do(self, step: dict[str, Any]) -> dict[str, Any]:
+    def do(self, step: dict[str, Any], timeout: float = TIMEOUT) -> dict[str, Any]:
         assert self._process.stdin and self._process.stdout
-        timer = threading.Timer(TIMEOUT, self._process.kill)
+        timer = threading.Timer(timeout, self._process.kill)
         timer.start()
         try:
             self._process.stdin.write(json.dumps(step) + "\n")
@@ -57,6 +66,12 @@ class Driver:
             raise Failure(f"The driver exited or did not respond: {str(step)[:500]}\n{self._log.read()[-2000:]}")
         answer: dict[str, Any] = json.loads(line)
         return answer
+
+    def logged(self, texts: list[str]) -> list[str]:
+        """Returns the lines of standard error that contain all these texts, in any case."""
+        # The driver shares the file's position, so reading must not move it.
+        log = os.pread(self._log.fileno(), os.fstat(self._log.fileno()).st_size, 0).decode(errors="replace")
+        return [line for line in log.splitlines() if all(text in line.lower() for text in texts)]
 
     def freeze(self, seconds: float) -> None:
         self._process.send_signal(signal.SIGSTOP)
@@ -89,13 +104,16 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
                 for _ in range(step.get("times", 1)):
                     run_step(step, service, driver, run)
         for expected in scenario.get("sent", []):
-            compare(expected, [one for one in service.requests if applies_to(expected, one)], run)
+            compare(expected, service, run)
         for request in service.requests if scenario.get("routed") else []:
             _, _, kind, name, *_ = request.path.split("/")
             expect(service.preferred(f"{kind}/{unquote(name)}"), request.instance, f"the instance for {request.path}")
         service.heal()
         if all(step.get("do") != "close" for step in scenario["steps"]):
             expect({}, driver.do({"do": "close"}), "close")
+        for step in scenario["steps"]:
+            if "logged" in step:
+                expect({"length": 1}, driver.logged(step["logged"]), step)
     finally:
         service.end()
         directory.cleanup()
@@ -108,11 +126,16 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
         service.stop(step["stop"], step.get("forMs"))
     elif "cut" in step:
         service.cut(step["cut"])
+    elif "sent" in step:
+        compare(step["sent"], service, run)
+    elif "logged" in step:
+        wait_until(lambda: driver.logged(step["logged"]), f"a warning with {step['logged']}")
     elif "until" in step:
         wanted = step["until"]
 
         def is_reached() -> bool:
-            return len([one for one in service.requests if applies_to(wanted, one)]) >= int(wanted["count"])
+            keys = [one.headers.get("idempotency-key") for one in service.requests if applies_to(wanted, one)]
+            return len(keys) >= int(wanted.get("count", 0)) and len(set(keys)) >= int(wanted.get("keys", 0))
 
         with service.changed:
             if not service.changed.wait_for(is_reached, TIMEOUT):
@@ -142,7 +165,7 @@ def expect(expected: Any, actual: Any, where: object) -> None:
 def matches(expected: Any, actual: Any) -> bool:
     """Whether all expected fields match. Additional fields are allowed."""
     if isinstance(expected, dict):
-        if expected and expected.keys() <= {"from", "to"}:
+        if expected and expected.keys() <= {"from", "to"} and not isinstance(actual, dict):
             return bool(expected.get("from", actual) <= actual <= expected.get("to", actual))
         if "contains" in expected:
             return all(text in actual for text in expected["contains"])
@@ -154,8 +177,9 @@ def matches(expected: Any, actual: Any) -> bool:
     return isinstance(expected, bool) == isinstance(actual, bool) and bool(expected == actual)
 
 
-def compare(expected: dict[str, Any], requests: list[Request], run: str) -> None:
+def compare(expected: dict[str, Any], service: Service, run: str) -> None:
     """Checks the recorded requests against an entry of ``sent``."""
+    requests = [one for one in service.requests if applies_to(expected, one)]
     requests = requests[expected.get("skip", 0) :][: expected.get("take")]
     actual: dict[str, Any] = {
         "to": expected["to"],
@@ -192,6 +216,7 @@ def main() -> int:
     chosen = [one for one in table if given.only in one["name"]]
     local = threading.local()
     drivers: list[Driver] = []
+    burst_lanes = threading.Semaphore(2)
 
     def run(scenario: dict[str, Any]) -> bool:
         if getattr(local, "driver", None) is None:
@@ -207,9 +232,14 @@ def main() -> int:
             local.driver = None
             return False
 
+    def run_burst(scenario: dict[str, Any]) -> bool:
+        with burst_lanes:
+            return run(scenario)
+
     try:
         with ThreadPoolExecutor(given.lanes) as lanes:
-            passed = sum(lanes.map(run, chosen))
+            passed = sum(lanes.map(run, [one for one in chosen if not one.get("burst")]))
+            passed += sum(lanes.map(run_burst, [one for one in chosen if one.get("burst")]))
     finally:
         for driver in drivers:
             driver.end()

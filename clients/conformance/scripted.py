@@ -31,6 +31,7 @@ class Service:
         self.changed = threading.Condition()
         self._script = [{"times": 1, **fault} for fault in script]
         self._healed = threading.Event()
+        self._arrived = {fault["after"]: threading.Event() for fault in script if "after" in fault}
         self._answer = _Proxy(real).answer if real else Model().answer
         self._instances = [_Instance(self, number) for number in range(instances)]
         self._instances.sort(key=lambda instance: -self._score(instance, resource))
@@ -81,8 +82,8 @@ class Service:
         """Removes the remaining faults and lets delayed responses continue."""
         with self.changed:
             self._script.clear()
-            self._healed.set()
-            self.changed.notify_all()
+            for event in (self._healed, *self._arrived.values()):
+                event.set()
 
     def end(self) -> None:
         self.heal()
@@ -112,8 +113,11 @@ class Service:
         with self.changed:
             self.requests.append(request)
             self.changed.notify_all()
-            if "after" in fault:
-                self.changed.wait_for(lambda: self._healed.is_set() or self._has_received(fault["after"]))
+        for suffix, event in self._arrived.items():
+            if request.path.endswith(suffix):
+                event.set()
+        if "after" in fault:
+            self._arrived[fault["after"]].wait()
         if fault.get("stop"):
             self.stop(request.instance)
             return None
@@ -135,13 +139,12 @@ class Service:
     def wait_for_end(self, seconds: float | None = None) -> bool:
         return self._healed.wait(seconds)
 
-    def _has_received(self, suffix: str) -> bool:
-        return any(request.path.endswith(suffix) for request in self.requests)
-
 
 def applies_to(entry: dict[str, Any], request: Request) -> bool:
     """Whether an entry of ``script`` or ``sent`` matches the request."""
     if "withKey" in entry and request.headers.get("authorization") != f"Bearer {entry['withKey']}":
+        return False
+    if "isTry" in entry and entry["isTry"] != ("wait=0" in request.headers.get("prefer", "")):
         return False
     return entry.get("instance", request.instance) == request.instance and request.path.endswith(entry["to"])
 
@@ -188,7 +191,7 @@ class _Proxy:
 class _Instance(http.server.ThreadingHTTPServer):
     daemon_threads = True
     block_on_close = False
-    request_queue_size = 100
+    request_queue_size = 1024
 
     def __init__(self, service: Service, number: int, port: int = 0) -> None:
         super().__init__(("127.0.0.1", port), _Connection)
@@ -243,7 +246,7 @@ class _Connection(http.server.BaseHTTPRequestHandler):
         request = Request(self.command, self.path.removeprefix(service.base_path), headers, b"", self.server.number)
         fault = service.take_fault(request)
         request.body = self._read_body()
-        if not self.path.startswith(f"{service.base_path}/v1/"):
+        if not self.path.startswith((f"{service.base_path}/v1/", f"{service.base_path}/readyz")):
             self._respond(problem(404, "wrong-base-path"), fault)
         elif "heartbeat" in headers.get("prefer", "") and fault.get("heartbeat", not fault.get("silent")):
             self._serve_with_heartbeats(request, fault)
