@@ -47,13 +47,13 @@ func (a *activity) wait(ctx context.Context) {
 	}
 }
 
-// callWork calls the application's work under a lease, and marks the stack for isInsideWork.
+// callWork calls the application's work under a lease, and marks the stack for isInside.
 func callWork(work func() error) error {
 	return work()
 }
 
-// isInsideWork reports whether callWork is among the callers. Goroutines have no identity and Close takes no context, so only the stack
+// isInside reports whether a function is among the callers. Goroutines have no identity and Close takes no context, so only the stack
 // can show that Close would wait for its own caller. A wrong result changes how long Close waits, but never releases a lease early.
-func isInsideWork() bool {
-	return strings.Contains(string(debug.Stack()), runtime.FuncForPC(reflect.ValueOf(callWork).Pointer()).Name()+"(")
+func isInside(function any) bool {
+	return strings.Contains(string(debug.Stack()), runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()+"(")
 }

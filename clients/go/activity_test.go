@@ -9,8 +9,8 @@ func TestCloseCanTellWhetherItsCallerIsWork(t *testing.T) {
 	lease, _ := FakeLease(1)
 	inside, beside := false, make(chan bool)
 	_ = lease.Run(context.Background(), func(context.Context, *Lease) error {
-		inside = isInsideWork()
-		go func() { beside <- isInsideWork() }()
+		inside = isInside(callWork)
+		go func() { beside <- isInside(callWork) }()
 		return nil
 	})
 	if beside := <-beside; !inside || beside {

@@ -26,7 +26,8 @@ type call struct {
 	header map[string]string
 	// wait is how long the service may delay its response. A positive wait is sent as waitMs. A GET has waitMs in its query. Other methods
 	// have it in the body, which must then be an Object.
-	wait time.Duration
+	wait     time.Duration
+	waitKind waitKind
 	// needsKey is set for writes that must not be applied twice.
 	needsKey bool
 	// isDuplicateHarmless is set if the call may be retried after the service has dropped the record of its key.
@@ -37,8 +38,8 @@ type call struct {
 	isForHolder bool
 	// usedRetryTime is how much of the retry timeout has passed in the client's queue.
 	usedRetryTime time.Duration
-	// retryTooMany enables retries after status 429 for a call that has no wait.
-	retryTooMany bool
+	// minRetryTime is the wait that a try stands in for. The try is retried for at least that long.
+	minRetryTime time.Duration
 	// onAbandoned is called if the caller cancels a call that may have been applied. The function replay resends it with the same
 	// idempotency key and without waiting, so its response reveals what was granted.
 	onAbandoned func(replay func() (response, error))
@@ -49,6 +50,14 @@ func (c call) routingPath() string {
 		return c.route
 	}
 	return c.path
+}
+
+// queueName is the resource behind whose open waits the call queues, or "" if it never queues.
+func (c call) queueName() string {
+	if c.waitKind != competingWait {
+		return ""
+	}
+	return routedResource(c.path)
 }
 
 func get(path string, wait time.Duration) call {
@@ -72,7 +81,7 @@ func leaseRequest(path string, body Object, wait time.Duration) call {
 
 // endLease returns a release, an ack or a nack.
 func endLease(path string, body Object) call {
-	return call{method: http.MethodPost, path: path, body: body, endsLease: true, isForHolder: true, retryTooMany: true}
+	return call{method: http.MethodPost, path: path, body: body, endsLease: true, isForHolder: true}
 }
 
 // renewal returns a call that renews or extends leases.
@@ -92,6 +101,11 @@ func (c call) with(name, value string) call {
 		}
 	}
 	c.header = header
+	return c
+}
+
+func (c call) withWaitKind(kind waitKind) call {
+	c.waitKind = kind
 	return c
 }
 
@@ -151,7 +165,7 @@ func (c call) bytes() []byte {
 
 // A response belongs to the last attempt of a call.
 type response struct {
-	// startedAt is when the call left the client's queue, before its first attempt.
+	// startedAt is when the first attempt with this idempotency key was sent.
 	startedAt time.Duration
 	// sentAt is when the last attempt was sent. Leases are counted from this time.
 	sentAt time.Duration

@@ -27,7 +27,7 @@ type Logger interface {
 // Options configures a [Client]. All fields are optional.
 type Options struct {
 	// URLs are the base URLs of the service's instances, which may include a path. The client routes by resource, and fails over
-	// after an error.
+	// after an error. They must belong to one installation.
 	// Default: LOCKSERVICE_URL, or else http://127.0.0.1:8080. The variable, and each element, can be a comma-separated list.
 	URLs []string
 	// Key is an API key or bearer token, wrapped with [NewSecret]. The client uses the first of these that is set: Token, Key, KeyFile,
@@ -51,10 +51,7 @@ type Options struct {
 	// A write whose duplicate could do harm, such as an increment, is retried for at most 110 s after an attempt with an unknown outcome.
 	// Default: 30 s.
 	RetryTimeout time.Duration
-	// RetryTooManyRequests makes the client retry calls without a wait after a quota error (status 429), once Retry-After has passed.
-	// Calls with a wait, and calls that an overloaded service rejects, are always retried.
-	RetryTooManyRequests bool
-	// Logger receives warnings about outages, failed handlers and lost leadership. Default: the standard logger.
+	// Logger receives warnings about outages, failed handlers and lost leases. Default: the standard logger.
 	Logger Logger
 	// HTTPClient sends the requests, for example with custom TLS settings. Its Timeout and CheckRedirect are ignored. The default honors
 	// HTTP_PROXY, HTTPS_PROXY and NO_PROXY, except for loopback addresses.
@@ -70,6 +67,10 @@ type Client struct {
 	requester *requester
 	leases    *leaseManager
 	owner     string
+	// consumers counts the running consumers, which stop when the context closing is done.
+	consumers  activity
+	closing    context.Context
+	beginClose context.CancelFunc
 }
 
 // New creates a client. It connects on its first call.
@@ -99,20 +100,29 @@ func New(options ...*Options) (*Client, error) {
 		recordClock:    now,
 		retryTimeout:   orDefault(o.RetryTimeout, 30*time.Second),
 		resendInterval: resendInterval,
-		retryTooMany:   o.RetryTooManyRequests,
+		firstTries:     make(chan struct{}, maxConcurrentCalls),
+		waits:          waitQueues{byResource: map[string]*waitQueue{}},
 		logger:         o.Logger,
 		closed:         make(chan struct{}),
 	}
-	r.calls, r.waits = newLimiter(r.retryTimeout, r.closed), newLimiter(r.retryTimeout, r.closed)
+	r.calls, r.lastTries = newLimiter(r.retryTimeout, r.closed), newLimiter(r.retryTimeout, r.closed)
 	r.holderCalls = newLimiter(r.retryTimeout, nil)
-	return &Client{r, newLeaseManager(r), o.Owner}, nil
+	client := &Client{requester: r, leases: newLeaseManager(r), owner: o.Owner}
+	client.closing, client.beginClose = context.WithCancel(context.Background())
+	return client, nil
 }
 
-// Close ends all waits, queued calls, consumers and watchers with [ErrClosed], and cancels the contexts of all leases.
+// Close first stops the consumers as usual, and waits for them, unless a handler is its caller. Their handlers get the ShutdownTimeout,
+// and can still use the client. Close then ends all waits, queued calls and watchers with [ErrClosed], and cancels the contexts of all
+// leases.
 //
 // The lease of a function that the client runs, as in [Client.WithLock] or [Lease.Run], is renewed until that function returns, and is
 // then released. Close waits up to 5 s for such functions, unless one of them is its caller. All other leases are released at once.
 func (c *Client) Close() {
+	c.beginClose()
+	if !isInside((*consumer).process) {
+		c.consumers.wait(context.Background())
+	}
 	c.requester.close()
 	c.leases.close()
 	c.requester.credentials.http(false).CloseIdleConnections()

@@ -86,7 +86,7 @@ func (c *Config) Put(ctx context.Context, value any, options ...*ConfigOptions) 
 // Watch calls handle with the current value and then with each new one, or with nil while the key does not exist. Short-lived values
 // may be skipped. It retries through outages, and returns handle's first error, or nil when the context ends.
 func (c *Config) Watch(ctx context.Context, handle func(*ConfigValue) error) error {
-	return c.client.requester.runLoop(ctx, func(ctx context.Context) error {
+	return runLoop(ctx, c.client.requester.closed, func(ctx context.Context) error {
 		var current ConfigValue
 		for wait := time.Duration(0); ; {
 			value, err := c.fetch(ctx, c.get(wait).with("If-None-Match", current.ETag))

@@ -20,9 +20,8 @@ const (
 )
 
 var (
-	errRejected          = errors.New("the handler rejected the message")
-	errHandlerAborted    = errors.New("the handler panicked or called runtime.Goexit")
-	errLostWhileHandling = fmt.Errorf("the consumer lost the message's lease before its handler finished: %w", ErrLeaseLost)
+	errRejected       = errors.New("the handler rejected the message")
+	errHandlerAborted = errors.New("the handler panicked or called runtime.Goexit")
 )
 
 // ConsumeOptions configures [Queue.Consume].
@@ -75,6 +74,10 @@ func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Messa
 	o.ShutdownTimeout = orDefault(o.ShutdownTimeout, 20*time.Second)
 	if o.OnError == nil {
 		o.OnError = func(err error, message *Message) {
+			if errors.Is(err, message.lease.lostError()) {
+				// The lease has logged its loss.
+				return
+			}
 			q.client.requester.logger.Printf("lockservice: processing message %s of queue %q: %v", message.MessageID, q.name, err)
 		}
 	}
@@ -82,7 +85,8 @@ func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Messa
 	c.renewer = newRenewer(maxMessagesPerRequest, func(ids []string, resendAt time.Duration) (expiries, error) {
 		return q.extend(ids, o.Lease, func(call call) (response, error) { return q.client.requester.sendRenewal(call, resendAt) })
 	})
-	return q.client.requester.runLoop(ctx, c.run)
+	defer q.client.consumers.begin()()
+	return runLoop(ctx, q.client.closing.Done(), c.run)
 }
 
 // A consumer dequeues messages whenever a handler slot is free, and extends their leases in batches.
@@ -106,7 +110,7 @@ func (c *consumer) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		messages, err := c.queue.Dequeue(ctx, &DequeueOptions{Max: slots, Wait: pollTime, Lease: c.options.Lease})
+		messages, err := c.queue.dequeue(ctx, DequeueOptions{Max: slots, Wait: pollTime, Lease: c.options.Lease}, standingWait)
 		if err := c.queue.client.requester.backOff(ctx, c.queue.path("dequeue"), err); err != nil {
 			return err
 		}
@@ -144,7 +148,6 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 	var once sync.Once
 	defer once.Do(done)
 	leases := c.queue.client.leases
-	defer leases.work.begin()()
 	leases.handled.Store(message.LeaseID(), message.lease)
 	defer leases.handled.Delete(message.LeaseID())
 	defer c.renewer.remove(message.lease)
@@ -177,7 +180,7 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 		}
 		<-c.busy
 	}()
-	if ctx.Err() != nil || leases.requester.isClosed() || message.Check() != nil {
+	if ctx.Err() != nil || c.queue.client.closing.Err() != nil || message.Check() != nil {
 		failure = ReleaseMessage(0)
 		return
 	}
@@ -186,7 +189,7 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 	// remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the cancellation for a
 	// fault of the message, and reject it.
 	if (failure == nil || errors.Is(failure, errRejected)) && errors.Is(message.Check(), ErrLeaseLost) {
-		failure = errLostWhileHandling
+		failure = fmt.Errorf("the handler finished too late: %w", message.Check())
 	}
 }
 

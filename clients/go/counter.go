@@ -47,12 +47,12 @@ func (c *Counter) Get(ctx context.Context) (CounterState, error) {
 
 // WaitForAtLeast waits until the counter is at least value. It fails with [ErrCounterOutOfRange] if the wait elapses first.
 func (c *Counter) WaitForAtLeast(ctx context.Context, value int64, wait time.Duration) (CounterState, error) {
-	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atLeast", strconv.FormatInt(value, 10)))
+	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atLeast", strconv.FormatInt(value, 10)).withWaitKind(conditionWait))
 }
 
 // WaitForAtMost waits until the counter is at most value. It fails with [ErrCounterOutOfRange] if the wait elapses first.
 func (c *Counter) WaitForAtMost(ctx context.Context, value int64, wait time.Duration) (CounterState, error) {
-	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atMost", strconv.FormatInt(value, 10)))
+	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atMost", strconv.FormatInt(value, 10)).withWaitKind(conditionWait))
 }
 
 // SetCounterOptions configures [Counter.Set] and [Counter.SetIf].

@@ -61,7 +61,9 @@ func (e *Election) RunWhileLeader(ctx context.Context, lead func(context.Context
 		if !wasLost {
 			return err
 		}
-		e.client.requester.logger.Printf("lockservice: lost leadership of %q; campaigning again (the function returned: %v)", e.name, err)
+		if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, ErrLeaseLost) {
+			e.client.requester.logger.Printf("lockservice: the former leader of %q failed, and campaigns again: %v", e.name, err)
+		}
 	}
 }
 
@@ -89,7 +91,7 @@ func (e *Election) runTerm(ctx context.Context, lead func(context.Context, *Leas
 func (e *Election) campaign(ctx context.Context, o ElectionOptions, wait time.Duration) (*Lease, error) {
 	body := omitZero(Object{"candidate": orDefault(o.Candidate, e.client.owner), "ttlMs": option("TTL", o.TTL)})
 	body["value"] = o.Value
-	return e.client.leases.acquire(ctx, e.path("campaign"), body, wait)
+	return e.client.leases.acquire(ctx, leaseRequest(e.path("campaign"), body, wait))
 }
 
 // Proclaim changes the value that the leader publishes.

@@ -38,6 +38,7 @@ var (
 	// ErrForbidden means that the API key does not permit the operation.
 	ErrForbidden = errors.New("the API key does not permit this operation")
 	// ErrLeaseLost means that the lease has expired or was revoked, and another client may hold the resource. Stop the work.
+	// The error that wraps it names the resource.
 	ErrLeaseLost = errors.New("the lease has expired or was revoked")
 	// ErrReleased means that this process has released the lease.
 	ErrReleased = errors.New("the lease was released")
@@ -125,6 +126,11 @@ func (e *Error) isTransient() bool {
 	return e.isInstanceFailure() || e.Code == codeInProgress || e.Code == codeOutcomeUnknown
 }
 
+// isStoreFull distinguishes a limit on storage from throttling, whose Retry-After is shorter.
+func (e *Error) isStoreFull() bool {
+	return e.Code == "quota-exceeded" && e.RetryAfter >= 5*time.Second
+}
+
 // isWaitTimeout reports whether the wait of a request has elapsed at the service.
 func (e *Error) isWaitTimeout() bool {
 	switch e.Code {
@@ -134,6 +140,14 @@ func (e *Error) isWaitTimeout() bool {
 		return false
 	}
 }
+
+// A leaseLostError is [ErrLeaseLost] with a resource, such as "locks/report".
+type leaseLostError struct{ resource string }
+
+func (e leaseLostError) Error() string {
+	return fmt.Sprintf("lost the lease on %s: %v", e.resource, ErrLeaseLost)
+}
+func (e leaseLostError) Unwrap() error { return ErrLeaseLost }
 
 // A causedError is an error together with the failure that led to it. [errors.Is] and [errors.As] find both. Go 1.19 has no errors.Join.
 type causedError struct{ err, cause error }

@@ -20,7 +20,7 @@ type Event struct {
 
 // watch calls handle for each event and reconnects through outages, until handle fails or the context ends.
 func (r *requester) watch(ctx context.Context, path string, handle func(Event) error) error {
-	return r.runLoop(ctx, func(ctx context.Context) error {
+	return runLoop(ctx, r.closed, func(ctx context.Context) error {
 		lastID, failures := "", 0
 		for {
 			// The handler's error is stored separately from the stream's error. It must end the watch even if it looks transient, as when

@@ -42,7 +42,7 @@ func (g *Group) Join(ctx context.Context, options ...*GroupOptions) (*Lease, err
 	o := optionsOf(options)
 	body := omitZero(Object{"member": orDefault(o.Member, g.client.owner), "weight": o.Weight, "ttlMs": option("TTL", o.TTL)})
 	body["data"] = o.Data
-	return g.client.leases.acquire(ctx, g.path("join"), body, 0)
+	return g.client.leases.acquire(ctx, leaseRequest(g.path("join"), body, 0))
 }
 
 // Get returns the members.
@@ -57,7 +57,7 @@ func (g *Group) GetAfter(ctx context.Context, generation int64, wait time.Durati
 
 // WaitForMembers waits until the group has at least that many members. It fails with [ErrTooFewMembers] if the wait elapses first.
 func (g *Group) WaitForMembers(ctx context.Context, members int, wait time.Duration) (GroupState, error) {
-	return sendJSON[GroupState](ctx, g.client.requester, g.get(wait, "members", formatNonZero(int64(members))))
+	return sendJSON[GroupState](ctx, g.client.requester, g.get(wait, "members", formatNonZero(int64(members))).withWaitKind(conditionWait))
 }
 
 // ForceRelease revokes a member's lease, and its partitions are reassigned. Stop the member first.

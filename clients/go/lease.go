@@ -23,10 +23,13 @@ type Lease struct {
 	route string
 	// manager is nil for fake leases and for the leases of messages.
 	manager *leaseManager
+	// onLost is optional. It is called at most once, and must not block.
+	onLost     func(error)
+	reportOnce sync.Once
 
 	mu     sync.Mutex
 	expiry time.Duration
-	// cause is nil while the lease is held, and then ErrLeaseLost, ErrReleased, ErrClosed or ErrStopped.
+	// cause is nil while the lease is held, and then a leaseLostError, ErrReleased, ErrClosed or ErrStopped.
 	cause error
 	// hasWork is set once the client runs a function under the lease. Closing the client then leaves the release to that function's end.
 	hasWork atomic.Bool
@@ -61,7 +64,7 @@ func (l *Lease) FencingToken() int64 {
 }
 
 // Context returns a context for the work that the lease protects. It ends with its parent, and when the lease is lost or released.
-// context.Cause, or [Cause] in Go 1.19, returns [ErrLeaseLost] if the reason was a loss.
+// context.Cause, or [Cause] in Go 1.19, returns an error that wraps [ErrLeaseLost] if the reason was a loss.
 func (l *Lease) Context(parent context.Context) context.Context {
 	inner, cancel := withCancelCause(parent)
 	ctx := leaseContext{inner, cancel, l}
@@ -115,7 +118,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 // not an error, because the lease then expires.
 func (l *Lease) Release() error {
 	if l.beginRelease(ErrReleased) && l.manager != nil && !l.manager.release(l) {
-		l.setCause(ErrLeaseLost)
+		l.confirmLoss()
 	}
 	if err := l.Check(); err != ErrReleased {
 		return err
@@ -163,6 +166,9 @@ func (l *Lease) timeUntilLoss() time.Duration {
 // return and release the lease before the first has notified the work. They cannot be cancelled under mu, because cancelling a context
 // calls its parent's Done, which may check this lease.
 func (l *Lease) end(cause error) error {
+	if cause == ErrLeaseLost {
+		cause = l.lostError()
+	}
 	l.mu.Lock()
 	if l.cause == nil {
 		l.cause = cause
@@ -172,10 +178,34 @@ func (l *Lease) end(cause error) error {
 	for _, ctx := range contexts {
 		ctx.cancel(cause)
 	}
+	if errors.Is(cause, ErrLeaseLost) {
+		l.reportLoss()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.contexts = nil
 	return cause
+}
+
+// confirmLoss records that the request which was to end the lease found it gone.
+func (l *Lease) confirmLoss() {
+	_ = l.end(ErrLeaseLost)
+	l.setCause(l.lostError())
+	l.reportLoss()
+}
+
+func (l *Lease) reportLoss() {
+	if l.onLost != nil {
+		l.reportOnce.Do(func() { l.onLost(l.lostError()) })
+	}
+}
+
+func (l *Lease) lostError() error {
+	if l.route == "" {
+		// A fake lease has no resource.
+		return ErrLeaseLost
+	}
+	return leaseLostError{routedResource(l.route)}
 }
 
 // beginRelease ends the lease, and reports whether the caller is the first to release it.

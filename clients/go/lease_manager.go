@@ -52,8 +52,8 @@ func (g grant) expiry(sentAt time.Duration) time.Duration {
 }
 
 // acquire requests a lease, and renews it until it is released.
-func (m *leaseManager) acquire(ctx context.Context, path string, body Object, wait time.Duration) (*Lease, error) {
-	lease, result, err := m.request(ctx, path, body, wait)
+func (m *leaseManager) acquire(ctx context.Context, call call) (*Lease, error) {
+	lease, result, err := m.request(ctx, call)
 	if lease == nil && err == nil {
 		return nil, &Error{Code: "http-200", Status: result.status, Detail: "the response contains no lease; check the URL and any proxy"}
 	}
@@ -61,10 +61,9 @@ func (m *leaseManager) acquire(ctx context.Context, path string, body Object, wa
 }
 
 // request is like acquire, for a request that the service may satisfy without granting a lease.
-func (m *leaseManager) request(ctx context.Context, path string, body Object, wait time.Duration) (lease *Lease, result response, err error) {
+func (m *leaseManager) request(ctx context.Context, call call) (lease *Lease, result response, err error) {
 	defer m.pending.begin()()
-	wait = longer(wait, 0)
-	call := leaseRequest(path, body, wait)
+	path, wait := call.path, longer(call.wait, 0)
 	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, path) }
 	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
 		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
@@ -105,11 +104,17 @@ func (m *leaseManager) hold(result response, route string) (*Lease, error) {
 		ttl:     milliseconds(g.TTLMs),
 		route:   route,
 		manager: m,
+		onLost:  m.logLoss,
 		token:   g.FencingToken,
 		expiry:  g.expiry(result.sentAt),
 	}
 	m.renewer.add(lease)
 	return lease, nil
+}
+
+// logLoss logs in the background, so that a slow logger cannot delay the renewal of other leases.
+func (m *leaseManager) logLoss(err error) {
+	m.inBackground(func() { m.requester.logger.Printf("lockservice: %v", err) })
 }
 
 // sendAsHolder sends a call on behalf of a lease's holder. The call's body must be an Object.
@@ -118,6 +123,7 @@ func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, call call
 	result, err := m.requester.send(ctx, call)
 	if errors.Is(err, ErrLeaseLost) {
 		_ = lease.end(ErrLeaseLost)
+		return result, withCause(lease.lostError(), err)
 	}
 	return result, err
 }
@@ -220,7 +226,7 @@ func (m *leaseManager) close() {
 	// The client's own waiters leave first, so that they are not granted what it releases.
 	m.pending.wait(context.Background())
 	m.releaseIdle(leases)
-	if !isInsideWork() {
+	if !isInside(callWork) {
 		m.work.wait(ctx)
 	}
 	m.pending.wait(context.Background())

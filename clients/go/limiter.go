@@ -7,12 +7,7 @@ import (
 	"time"
 )
 
-const (
-	maxConcurrentCalls = 64
-	// waitStartTime is how long a call that waits keeps its slot. Most such calls find their resource free and end sooner, so a burst of
-	// them needs few connections. The others must give up their slots, because they may be waiting for a call that is queued behind them.
-	waitStartTime = 500 * time.Millisecond
-)
+const maxConcurrentCalls = 64
 
 // A limiter lets maxConcurrentCalls run at once, and queues the others in order. Each running call needs a connection, so an unlimited
 // burst would use up the process's open files.
@@ -36,29 +31,21 @@ func newLimiter(retryTimeout time.Duration, closed <-chan struct{}) *limiter {
 	return &limiter{slots: make(chan struct{}, maxConcurrentCalls), retryTimeout: retryTimeout, closed: closed}
 }
 
-// run sends a call when a slot is free. Its time in the queue counts towards its wait, and during an outage towards its retry timeout.
+// run sends a call when a slot is free. During an outage, its time in the queue counts towards its retry timeout.
 func (l *limiter) run(ctx context.Context, call call, send func(context.Context, call) (response, error)) (response, error) {
 	queuedFor, err := l.enter(ctx)
 	if err != nil {
 		return response{}, err
 	}
-	var once sync.Once
-	leave := func() { once.Do(func() { <-l.slots }) }
-	defer leave()
+	defer func() { <-l.slots }()
 
 	if outage, duration := l.currentOutage(); outage != nil {
 		call.usedRetryTime = shorter(queuedFor, duration)
-		if call.usedRetryTime > longer(longer(l.retryTimeout, call.wait), minAttemptTime) {
+		if call.usedRetryTime > longer(l.retryTimeout, minAttemptTime) {
 			return response{}, &Error{Code: codeUnreachable, Detail: "nothing was sent, because an earlier call failed: " + outage.Detail}
 		}
 	}
-	if call.wait > 0 {
-		call.wait = longer(call.wait-queuedFor, 1)
-		defer time.AfterFunc(waitStartTime, leave).Stop()
-	}
-	startedAt := now()
 	result, err := send(ctx, call)
-	result.startedAt = startedAt
 	l.record(err)
 	return result, err
 }

@@ -80,20 +80,6 @@ func TestQueueOutlastsTheRetryTimeoutOnlyWhileTheServiceResponds(t *testing.T) {
 	}
 }
 
-func TestWaitsDoNotQueueUntilOtherWaitsEnd(t *testing.T) {
-	t.Parallel()
-	var sent atomic.Int32
-	proceed := make(chan struct{})
-	defer close(proceed)
-	waiter := clientWith(t, lockservice.Options{}, func(*http.Request) (int, string) {
-		sent.Add(1)
-		<-proceed
-		return http.StatusOK, "{}"
-	})
-	burst(200, func(int) error { return errorOf(waiter.Counter("n").WaitForAtLeast(ctx, 1, time.Hour)) })
-	eventually(t, "all waits are sent", func() bool { return sent.Load() == 200 })
-}
-
 func runWith1024Files(t *testing.T, mode string) {
 	child := exec.Command("sh", "-c", `ulimit -n 1024 && exec "$0"`, os.Args[0])
 	child.Env = append(os.Environ(), childMode+"="+mode)

@@ -75,7 +75,7 @@ func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (
 		"owner": l.client.owner, "ttlMs": option("TTL", o.TTL), "mode": o.Mode, "metadata": o.Metadata,
 		"lockDelayMs": option("LockDelay", o.LockDelay), "maxHoldMs": option("MaxHold", o.MaxHold),
 	})
-	return l.client.leases.acquire(ctx, l.path("acquire"), body, wait)
+	return l.client.leases.acquire(ctx, leaseRequest(l.path("acquire"), body, wait).withWaitKind(competingWait))
 }
 
 // Get returns the lock's holders and waiters.

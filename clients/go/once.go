@@ -43,7 +43,8 @@ func (o *Once) Get(ctx context.Context, value any, compute func(context.Context)
 	}
 	body := omitZero(Object{"owner": o.client.owner, "ttlMs": option("Lease", settings.Lease)})
 	var reply struct{ Value json.RawMessage }
-	lease, result, err := o.client.leases.request(ctx, o.path(), body, longer(orDefault(settings.Wait, Forever), 1))
+	call := leaseRequest(o.path(), body, longer(orDefault(settings.Wait, Forever), 1)).withWaitKind(competingWait)
+	lease, result, err := o.client.leases.request(ctx, call)
 	if err != nil {
 		return err
 	}

@@ -96,12 +96,15 @@ type DequeueOptions struct {
 
 // Dequeue leases messages, and returns none if the wait elapses. Unlike [Queue.Consume], it does not extend their leases.
 func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Message, error) {
+	return q.dequeue(ctx, optionsOf(options), competingWait)
+}
+
+func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([]*Message, error) {
 	defer q.client.leases.pending.begin()()
-	o := optionsOf(options)
 	ttl := orDefault(o.Lease, defaultMessageLease)
 	send := func(call call) (response, error) { return q.client.requester.send(ctx, call) }
 	body := Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}
-	call := leaseRequest(q.path("dequeue"), body, o.Wait)
+	call := leaseRequest(q.path("dequeue"), body, o.Wait).withWaitKind(kind)
 	call.onAbandoned = q.returnAbandoned
 	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
 	// estimate leaves too little lease time, so the leases are extended before they are used.
@@ -109,7 +112,7 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 	if err != nil {
 		return nil, err
 	}
-	messages, err := readMessages(result, result.startedAt, ttl)
+	messages, err := q.readMessages(result, result.startedAt, ttl)
 	if len(messages) == 0 || now()-result.startedAt <= ttl/10 {
 		return messages, err
 	}
@@ -128,7 +131,7 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 	return held, nil
 }
 
-func readMessages(result response, leasedAt, ttl time.Duration) ([]*Message, error) {
+func (q *Queue) readMessages(result response, leasedAt, ttl time.Duration) ([]*Message, error) {
 	var reply struct {
 		Messages []struct {
 			Message
@@ -141,7 +144,7 @@ func readMessages(result response, leasedAt, ttl time.Duration) ([]*Message, err
 	messages := make([]*Message, len(reply.Messages))
 	for i := range reply.Messages {
 		delivery := &reply.Messages[i]
-		delivery.lease = &Lease{id: NewSecret(delivery.LeaseID), ttl: ttl, expiry: leasedAt + ttl}
+		delivery.lease = &Lease{id: NewSecret(delivery.LeaseID), ttl: ttl, expiry: leasedAt + ttl, route: q.path(), onLost: q.client.leases.logLoss}
 		messages[i] = &delivery.Message
 	}
 	return messages, nil
@@ -191,6 +194,9 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 			_ = message.lease.end(ErrReleased)
 		}
 	}
+	if errors.Is(err, ErrLeaseLost) {
+		return withCause(confirmLosses(messages, leaseIDs(messages)), err)
+	}
 	// After a retry, "lost" may only mean that the first attempt has settled the messages.
 	if err != nil || result.mayBeDuplicate {
 		return err
@@ -199,7 +205,21 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 	if err := result.decode(&reply); err != nil || len(reply.Lost) == 0 {
 		return err
 	}
-	return ErrLeaseLost
+	return confirmLosses(messages, reply.Lost)
+}
+
+// confirmLosses records the loss of the messages with these lease ids, and returns its error.
+func confirmLosses(messages []*Message, lost []string) error {
+	err := ErrLeaseLost
+	for _, message := range messages {
+		for _, id := range lost {
+			if id == message.LeaseID() {
+				message.lease.confirmLoss()
+				err = message.lease.lostError()
+			}
+		}
+	}
+	return err
 }
 
 // extend restarts the leases of messages.
@@ -230,7 +250,8 @@ func (q *Queue) returnAbandoned(replay func() (response, error)) {
 		if err != nil {
 			return
 		}
-		if messages, _ := readMessages(result, 0, 0); len(messages) > 0 {
+		// These leases reach no caller, so the client tracks no deadline for them.
+		if messages, _ := q.readMessages(result, Forever, 0); len(messages) > 0 {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 			defer cancel()
 			_ = q.Release(ctx, 0, messages...)

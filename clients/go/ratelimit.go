@@ -42,7 +42,7 @@ func (r *RateLimit) Take(ctx context.Context, cost int, wait time.Duration) (Rat
 		"limit": r.rate.Limit, "windowMs": option("Window", r.rate.Window), "burst": r.rate.Burst,
 	})
 	body["cost"] = cost
-	return sendJSON[RateLimitState](ctx, r.client.requester, r.post("take", body, wait))
+	return sendJSON[RateLimitState](ctx, r.client.requester, r.post("take", body, wait).withWaitKind(competingWait))
 }
 
 // GiveBack refunds unused units.

@@ -38,13 +38,17 @@ type requester struct {
 	credentials    credentials
 	retryTimeout   time.Duration
 	resendInterval time.Duration
-	retryTooMany   bool
 	logger         Logger
 	closed         chan struct{}
 	closeOnce      sync.Once
 	// Each kind of call has its own limiter, so that a burst of one kind does not delay the others. Background renewals and event streams
 	// have none.
-	calls, waits, holderCalls *limiter
+	calls, holderCalls, lastTries *limiter
+	// firstTries is a semaphore with one element for each running try. A call waits for it only until its own wait ends.
+	firstTries chan struct{}
+	waits      waitQueues
+	// probed has the base URLs of the instances that have a probe.
+	probed sync.Map
 	// recordClock measures the age of idempotency records. Tests replace it.
 	recordClock func() time.Duration
 
@@ -67,27 +71,10 @@ func (r *requester) send(ctx context.Context, call call) (result response, err e
 		return r.calls.run(ctx, call, r.sendWithKey)
 	}
 	err = r.untilClosed(ctx, func(ctx context.Context) error {
-		result, err = r.waits.run(ctx, call, r.sendWaiting)
+		result, err = r.sendWait(ctx, call)
 		return err
 	})
 	return result, err
-}
-
-// sendWaiting sends a call that waits. A wait beyond maxWait can time out at the service if its resend is late, as after a suspension of
-// the process. The call then starts again.
-func (r *requester) sendWaiting(ctx context.Context, call call) (response, error) {
-	// The cap keeps sums of durations from overflowing.
-	call.wait = shorter(call.wait, Forever/4)
-	for end := now() + call.wait; ; call.wait = longer(end-now(), 1) {
-		result, err := r.sendWithKey(ctx, call)
-		var problem *Error
-		if call.wait <= maxWait || !errors.As(err, &problem) || !problem.isWaitTimeout() || now() >= end {
-			return result, err
-		}
-		if err := sleep(ctx, shorter(maxBackoff, end-now())); err != nil {
-			return response{}, err
-		}
-	}
 }
 
 // sendWithKey makes the attempts that share one idempotency key.
@@ -99,7 +86,9 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 	if call.needsKey {
 		call = call.with("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
 	}
+	startedAt := now()
 	result, err := r.retry(ctx, call)
+	result.startedAt = startedAt
 	if err != nil && ctx.Err() != nil && result.mayBeDuplicate && call.onAbandoned != nil {
 		call.onAbandoned(func() (response, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
@@ -114,9 +103,10 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 // count as retry time. Even after an error, mayBeDuplicate reports whether an attempt may have been applied.
 func (r *requester) retry(ctx context.Context, call call) (response, error) {
 	start, waited, backoff := now(), time.Duration(0), firstBackoff
+	minRetryTime := longer(call.wait, call.minRetryTime)
 	// retryTime is measured from start. The cap keeps a RetryTimeout of Forever from overflowing.
 	retryTime := func() time.Duration {
-		return longer(call.wait, shorter(r.retryTimeout, Forever/2)-call.usedRetryTime+waited)
+		return longer(minRetryTime, shorter(r.retryTimeout, Forever/2)-call.usedRetryTime+waited)
 	}
 	var unknown *Error
 	// outage is why the previous attempt failed, or nil if the service was reachable.
@@ -180,8 +170,7 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 			continue
 		}
 		deadline := start + retryTime()
-		isOverQuota := problem.Status == http.StatusTooManyRequests && problem.Code != "overloaded" && !problem.isInstanceFailure()
-		if isOverQuota && !r.retryTooMany && !call.retryTooMany && unknown == nil {
+		if problem.isStoreFull() && !call.endsLease && unknown == nil {
 			deadline = start + call.wait
 		}
 		retryAfter := r.retryAfter(result.problem, &failures)
@@ -190,7 +179,7 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 			return fail(failure)
 		}
 		// A resend can arrive before the service has noticed the end of the previous attempt, which is not an outage.
-		if call.wait > 0 && problem.Code != codeInProgress {
+		if minRetryTime > 0 && problem.Code != codeInProgress {
 			r.logOutage(call.path, problem)
 		}
 		delay := longer(jitter(retryAfter, 0.25), jitter(backoff/2, 1))
@@ -245,7 +234,8 @@ type attemptResult struct {
 	hasTimedOut bool
 }
 
-func (r *requester) attempt(ctx context.Context, baseURL string, call call, timeout time.Duration) attemptResult {
+func (r *requester) attempt(caller context.Context, baseURL string, call call, timeout time.Duration) attemptResult {
+	ctx := caller
 	if call.wait > maxWait {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, r.resendInterval)
@@ -261,6 +251,8 @@ func (r *requester) attempt(ctx context.Context, baseURL string, call call, time
 	httpResponse, err := r.open(a, baseURL, call)
 	if err == nil {
 		result.response, err = a.read(httpResponse, result.sentAt)
+	} else if caller.Err() != nil {
+		r.startProbe(baseURL)
 	}
 	switch status := result.status; {
 	case err != nil:
@@ -363,14 +355,19 @@ func (r *requester) logOutage(path string, problem *Error) {
 
 // untilClosed runs wait with a context that also ends when the client is closed, and returns [ErrClosed] in that case.
 func (r *requester) untilClosed(parent context.Context, wait func(context.Context) error) error {
-	if r.isClosed() {
+	return until(parent, r.closed, wait)
+}
+
+// until is like untilClosed, for any stage of closing.
+func until(parent context.Context, closed <-chan struct{}, wait func(context.Context) error) error {
+	if isDone(closed) {
 		return ErrClosed
 	}
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
 	go func() {
 		select {
-		case <-r.closed:
+		case <-closed:
 			cancel()
 		case <-ctx.Done():
 		}
@@ -383,8 +380,8 @@ func (r *requester) untilClosed(parent context.Context, wait func(context.Contex
 }
 
 // runLoop runs a consumer or watcher. The end of the context is the normal way to stop one, so that is not an error.
-func (r *requester) runLoop(ctx context.Context, loop func(context.Context) error) error {
-	err := r.untilClosed(ctx, loop)
+func runLoop(ctx context.Context, closed <-chan struct{}, loop func(context.Context) error) error {
+	err := until(ctx, closed, loop)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil
 	}
@@ -392,8 +389,12 @@ func (r *requester) runLoop(ctx context.Context, loop func(context.Context) erro
 }
 
 func (r *requester) isClosed() bool {
+	return isDone(r.closed)
+}
+
+func isDone(signal <-chan struct{}) bool {
 	select {
-	case <-r.closed:
+	case <-signal:
 		return true
 	default:
 		return false

@@ -42,18 +42,6 @@ func TestRetryWaitsForRetryAfter(t *testing.T) {
 	}
 }
 
-func TestStatus429IsRetriedOnlyWithRetryTooManyRequests(t *testing.T) {
-	t.Parallel()
-	url, requests := scripted(t, "", http.StatusTooManyRequests, http.StatusTooManyRequests)
-	if _, err := connect(url).Counter("many").Get(ctx); err == nil || len(*requests) != 1 {
-		t.Errorf("%d requests: %v", len(*requests), err)
-	}
-	client := must(lockservice.New(&lockservice.Options{URLs: []string{url}, RetryTooManyRequests: true}))(t)
-	if state := must(client.Counter("many").Get(ctx))(t); state.Value != 1 || len(*requests) != 3 {
-		t.Errorf("%d requests: %+v", len(*requests), state)
-	}
-}
-
 func TestGatewayTimeoutMakesOutcomeUnknown(t *testing.T) {
 	t.Parallel()
 	url, _ := scripted(t, "3600", http.StatusGatewayTimeout, http.StatusServiceUnavailable)

@@ -49,7 +49,7 @@ func (s *Semaphore) acquire(ctx context.Context, o SemaphoreOptions, wait time.D
 		"owner": s.client.owner, "permits": o.Permits, "limit": o.Limit, "ttlMs": option("TTL", o.TTL),
 		"metadata": o.Metadata,
 	})
-	return s.client.leases.acquire(ctx, s.path("acquire"), body, wait)
+	return s.client.leases.acquire(ctx, leaseRequest(s.path("acquire"), body, wait).withWaitKind(competingWait))
 }
 
 // Get returns the semaphore's limit, holders and waiters.

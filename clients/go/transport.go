@@ -22,9 +22,8 @@ const maxSilence = 8 * time.Second
 
 func newHTTPClient(config *tls.Config) *http.Client {
 	return adaptHTTPClient(http.Client{Transport: &http.Transport{
-		Proxy: proxyUnlessLoopback,
-		// The dialer divides its timeout among the host's addresses.
-		DialContext: (&net.Dialer{Timeout: maxSilence, KeepAlive: 5 * time.Second}).DialContext,
+		Proxy:       proxyUnlessLoopback,
+		DialContext: dial,
 		// With HTTP/2 all calls would share one connection, so a retry would go to the same dead host.
 		ForceAttemptHTTP2:   false,
 		MaxIdleConnsPerHost: 2 * maxConcurrentCalls,

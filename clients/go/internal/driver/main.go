@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,17 +19,32 @@ import (
 type step struct {
 	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
 	GroupID, DeduplicationKey, Traceparent                 string
-	Outcome, Reason, StopAfter, Under                      string
+	Outcome, Reason, StopAfter, Under, ID, Mode            string
 	URLs                                                   []string
 	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
 	LeaseMs, BusyMs, RetryDelayMs, DelayMs, By             int64
 	Permits, Limit, Count, Fail, Concurrency               int
-	RetryTooManyRequests, WaitForever                      bool
+	AtLeast, ShutdownTimeoutMs                             int64
+	HoldMs                                                 *int64
+	WaitForever, Hang                                      bool
+	Step                                                   *step
+	Steps                                                  []step
 	Value, Body                                            json.RawMessage
+}
+
+// UnmarshalJSON applies the defaults, also to nested steps.
+func (s *step) UnmarshalJSON(text []byte) error {
+	type fields step
+	*s = step{By: 1, CancelAfterMs: 1e9}
+	return json.Unmarshal(text, (*fields)(s))
 }
 
 var (
 	client *Client
+	// spawned has the outcomes of each step "spawn".
+	spawned = map[string]chan string{}
+	// stored guards leases and work against spawned steps.
+	stored sync.Mutex
 	leases = map[string]*Lease{}
 	// work has the context of each lease, which records the first reason for its end.
 	work = map[string]context.Context{}
@@ -36,42 +53,60 @@ var (
 )
 
 var errorNames = map[error]string{
-	nil:                      "ServiceError",
-	ErrLockHeld:              "LockHeld",
-	ErrNoPermits:             "NoPermits",
-	ErrNotElected:            "NotElected",
-	ErrRateLimited:           "RateLimited",
-	ErrNotFound:              "NotFound",
-	ErrPreconditionFailed:    "PreconditionFailed",
-	ErrUnauthorized:          "Unauthorized",
-	ErrForbidden:             "Forbidden",
-	ErrLeaseLost:             "LeaseLost",
-	ErrOutcomeUnknown:        "OutcomeUnknown",
-	ErrUnavailable:           "Unavailable",
-	context.DeadlineExceeded: "Cancelled",
+	ErrClosed:             "Closed",
+	ErrLockHeld:           "LockHeld",
+	ErrNoPermits:          "NoPermits",
+	ErrNotElected:         "NotElected",
+	ErrRateLimited:        "RateLimited",
+	ErrNotFound:           "NotFound",
+	ErrPreconditionFailed: "PreconditionFailed",
+	ErrUnauthorized:       "Unauthorized",
+	ErrForbidden:          "Forbidden",
+	ErrLeaseLost:          "LeaseLost",
+	ErrOutcomeUnknown:     "OutcomeUnknown",
+	ErrUnavailable:        "Unavailable",
 }
 
 func main() {
 	input := json.NewDecoder(os.Stdin)
 	for {
-		next := step{By: 1, CancelAfterMs: 1e9}
+		var next step
 		if input.Decode(&next) != nil {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), ms(next.CancelAfterMs))
-		result, err := next.run(ctx)
-		cancel()
+		result, err := next.execute()
 		var problem *Error
 		if errors.As(err, &problem) {
 			result = Object{
-				"error": errorNames[problem.Unwrap()], "code": problem.Code, "message": err.Error(),
+				"error": outcomeOf(err), "code": problem.Code, "message": err.Error(),
 				"retryAfterMs": problem.RetryAfter.Milliseconds(),
 			}
 		} else if err != nil {
-			result = Object{"error": errorNames[err], "message": err.Error()}
+			result = Object{"error": outcomeOf(err), "message": err.Error()}
 		}
 		_ = json.NewEncoder(os.Stdout).Encode(result)
 	}
+}
+
+func outcomeOf(err error) string {
+	if err == nil {
+		return "ok"
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "Cancelled"
+	}
+	for known, name := range errorNames {
+		if errors.Is(err, known) {
+			return name
+		}
+	}
+	return "ServiceError"
+}
+
+func (s step) execute() (any, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), ms(s.CancelAfterMs))
+	defer cancel()
+	return s.run(ctx)
 }
 
 func (s step) run(ctx context.Context) (result any, err error) {
@@ -79,13 +114,13 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "open":
 		client, err = New(&Options{
 			URLs: s.URLs, Key: NewSecret(s.Key), KeyFile: s.KeyFile, Owner: s.Owner,
-			RetryTimeout: ms(s.RetryTimeoutMs), RetryTooManyRequests: s.RetryTooManyRequests,
+			RetryTimeout: ms(s.RetryTimeoutMs),
 		})
 	case "close":
 		client.Close()
 	case "lock":
 		lock := client.Lock(s.Name)
-		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
+		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs), Mode: LockMode(s.Mode)})
 	case "semaphore":
 		semaphore, options := client.Semaphore(s.Name), &SemaphoreOptions{Permits: s.Permits, TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)}
 		return acquire(ctx, s, semaphore.Acquire, semaphore.TryAcquire, options)
@@ -94,6 +129,26 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
 	case "start":
 		err = s.start()
+	case "spawn":
+		s.spawn()
+	case "join":
+		outcomes := map[string]int{}
+		for i := 0; i < cap(spawned[s.ID]); i++ {
+			outcomes[<-spawned[s.ID]]++
+		}
+		return Object{"outcomes": outcomes}, nil
+	case "consume":
+		err = s.startConsumer()
+	case "once":
+		var value int
+		err := client.Once(s.Name).Get(ctx, &value, func(context.Context) (any, error) {
+			time.Sleep(ms(s.BusyMs))
+			return 1, nil
+		}, &OnceOptions{Wait: ms(s.WaitMs)})
+		return Object{"value": value}, err
+	case "dequeue":
+		messages, err := client.Queue(s.Name).Dequeue(ctx, &DequeueOptions{Wait: ms(s.WaitMs)})
+		return Object{"count": len(messages)}, err
 	case "finish":
 		finishers[s.Name]()
 	case "lease":
@@ -101,6 +156,7 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		return Object{"held": lease.Check() == nil, "lost": isLost, "remainingMs": lease.Remaining().Milliseconds()}, nil
 	case "lost":
 		<-work[s.Name].Done()
+		return Object{"message": Cause(work[s.Name]).Error()}, nil
 	case "release":
 		// The only errors say that the lease had already ended, which the step "lease" reports.
 		_ = leases[s.Name].Release()
@@ -110,6 +166,9 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		value, err := client.Counter(s.Name).Increment(ctx, s.By)
 		return Object{"value": value}, err
 	case "counter":
+		if s.WaitMs > 0 {
+			return client.Counter(s.Name).WaitForAtLeast(ctx, s.AtLeast, ms(s.WaitMs))
+		}
 		return client.Counter(s.Name).Get(ctx)
 	case "put":
 		return client.Config(s.Key).Put(ctx, s.Value, &ConfigOptions{ETag: s.ETag})
@@ -150,9 +209,48 @@ func acquire[O any](ctx context.Context, s step, wait, try func(context.Context,
 	if err != nil {
 		return nil, err
 	}
+	if s.HoldMs != nil {
+		time.Sleep(ms(*s.HoldMs))
+		return Object{"fencingToken": lease.FencingToken()}, lease.Release()
+	}
+	stored.Lock()
+	defer stored.Unlock()
 	leases[s.Name] = lease
 	work[s.Name] = lease.Context(context.Background())
 	return Object{"fencingToken": lease.FencingToken()}, nil
+}
+
+func (s step) spawn() {
+	outcomes := make(chan string, s.Count)
+	spawned[s.ID] = outcomes
+	for i := 0; i < s.Count; i++ {
+		one := *s.Step
+		one.Name = strings.ReplaceAll(one.Name, "{i}", strconv.Itoa(i))
+		go func() {
+			_, err := one.execute()
+			outcomes <- outcomeOf(err)
+		}()
+	}
+}
+
+func (s step) startConsumer() error {
+	started := make(chan error, 2)
+	handle := func(ctx context.Context, _ *Message) error {
+		started <- nil
+		for _, one := range s.Steps {
+			if _, err := one.run(ctx); err != nil {
+				return err
+			}
+		}
+		if s.Hang {
+			<-ctx.Done()
+		}
+		return ctx.Err()
+	}
+	go func() {
+		started <- client.Queue(s.Name).Consume(context.Background(), handle, &ConsumeOptions{ShutdownTimeout: ms(s.ShutdownTimeoutMs)})
+	}()
+	return <-started
 }
 
 func (s step) start() error {
