@@ -59,10 +59,17 @@ public sealed class Lockctl : IAsyncDisposable
         StartCommand(service, [.. environment, Path, .. arguments]);
 
     /// <summary>Starts another build of <c>lockctl</c>, with a command as for <see cref="ChildProcess.StartInfo"/>.</summary>
-    public static Lockctl StartCommand(Uri service, IEnumerable<string> command)
+    /// <remarks>A wrapper command runs before the privileges are dropped, so it can create namespaces.</remarks>
+    public static Lockctl StartCommand(Uri service, IEnumerable<string> command, IEnumerable<string>? wrapper = null)
     {
         // The variables are arguments of env, so that LD_PRELOAD does not affect the programs before it.
-        ProcessStartInfo start = ChildProcess.StartInfo([.. OrdinaryUser.Prefix, .. s_isolation, $"LOCKSERVICE_URL={service}", .. command]);
+        ProcessStartInfo start = ChildProcess.StartInfo([
+            .. wrapper ?? [],
+            .. OrdinaryUser.Prefix,
+            .. s_isolation,
+            $"LOCKSERVICE_URL={service}",
+            .. command,
+        ]);
         start.RedirectStandardInput = true;
         Process process = Process.Start(start)!;
         process.StandardInput.Close();

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Text;
 using LockService.Cli.Output;
+using Microsoft.Win32.SafeHandles;
 
 namespace LockService.Cli.Jobs;
 
@@ -11,15 +13,20 @@ namespace LockService.Cli.Jobs;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item><c>lockctl</c> keeps sending the job's deadline over a socket, and the guardian sends each <see cref="GuardianReport"/> back.</item>
+/// <item><c>lockctl</c> sends the command over a socket, and then keeps sending the job's deadline. The guardian sends each
+/// <see cref="GuardianReport"/> back.</item>
 /// <item>The job inherits the guardian's process group. If that is the caller's group (see <see cref="PosixJob"/>), the guardian then
 /// leaves it, and from then on forwards the signals that it receives.</item>
 /// <item>The job consists of all the guardian's descendants. On Linux the guardian is a subreaper, so it adopts orphans. macOS has no
 /// equivalent, so the job is the process group there, and a process that leaves the group escapes.</item>
-/// <item>The job gets SIGTERM and later SIGKILL: at the deadline, when the socket closes because <c>lockctl</c> has died, or when
-/// processes outlast the main process by <see cref="LeftoverSeconds"/>.</item>
+/// <item>The whole job gets SIGTERM and later SIGKILL at the deadline, or when the socket closes because <c>lockctl</c> has died.</item>
+/// <item>After the main process has exited, the guardian waits for the <see cref="RemainingProcesses.Leftovers"/>. It stops them only
+/// if the command has failed or a termination signal has arrived, <see cref="LeftoverSeconds"/> later.</item>
+/// <item>If only <see cref="RemainingProcesses.Daemons"/> remain, the guardian leaves them running, but only once <c>lockctl</c> has
+/// responded with <see cref="JobDeadline.Dismissal"/>. When one SIGKILL hits both <c>lockctl</c> and the command, the guardian can see
+/// the command exit before the socket closes, and the daemons would otherwise escape.</item>
 /// </list>
-/// The guardian uses one thread. It prints only when it has nothing left to kill, because a full pipe or Ctrl-S blocks the write.
+/// One thread owns all state. It prints only when it has nothing left to kill, because a full pipe or Ctrl-S blocks the write.
 /// </remarks>
 internal sealed unsafe class Guardian
 {
@@ -29,10 +36,11 @@ internal sealed unsafe class Guardian
     /// <summary>The process name. It differs from <c>lockctl</c>, so that killing lockctl by name leaves the guardian alive.</summary>
     private const string Name = "job-guardian";
 
-    /// <summary>How long the job's other processes may continue after its main process has exited.</summary>
+    /// <summary>How long the leftovers of a failed or interrupted job may continue.</summary>
     private const int LeftoverSeconds = 10;
 
     private static readonly TimeSpan s_killAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_explainWaitAfter = TimeSpan.FromMinutes(1);
 
     private readonly int _channel;
     private readonly int _group = Posix.OwnGroup();
@@ -43,7 +51,14 @@ internal sealed unsafe class Guardian
     private readonly SortedSet<string> _stopped = new(StringComparer.Ordinal);
 
     private JobDeadline _leaseDeadline;
-    private JobDeadline _leftoverDeadline = new(long.MaxValue, long.MaxValue);
+    private JobDeadline _leftoverDeadline = JobDeadline.Never;
+    private RemainingProcesses _reported = RemainingProcesses.Main;
+
+    /// <summary>When the main process exited, until the guardian has explained why it is still waiting.</summary>
+    private long? _silentSince;
+
+    private bool _isLost;
+    private bool _isDismissed;
     private bool _isOrphaned;
     private int _main;
     private int? _exitCode;
@@ -57,9 +72,12 @@ internal sealed unsafe class Guardian
 
     private bool SharesGroup => _group != Environment.ProcessId;
 
-    /// <summary>Builds the argv of a guardian that communicates over the given socket.</summary>
-    internal static IEnumerable<byte[]> CommandLine(int channel, IEnumerable<byte[]> command) =>
-        [.. Posix.Encode(Name, Command, $"{channel}", $"{Inherited.OpenFileLimit}", $"{Inherited.BlockedSignals.Bits}"), .. command];
+    /// <summary>
+    /// Builds the argv of a guardian that communicates over the given socket. It has the command's size in bytes but not its words, so that
+    /// <c>pkill -f nightly.sh</c>, which matches <c>lockctl</c>, leaves the guardian alive.
+    /// </summary>
+    internal static byte[][] CommandLine(int channel, int commandSize) =>
+        Posix.Encode(Name, Command, $"{channel}", $"{Inherited.OpenFileLimit}", $"{Inherited.BlockedSignals.Bits}", $"{commandSize}");
 
     /// <summary>The guardian's entry point.</summary>
     /// <param name="arguments">The words of <see cref="CommandLine"/> that follow <see cref="Command"/>.</param>
@@ -69,6 +87,7 @@ internal sealed unsafe class Guardian
         int channel = int.Parse(arguments[0], CultureInfo.InvariantCulture);
         ulong openFileLimit = ulong.Parse(arguments[1], CultureInfo.InvariantCulture);
         var blocked = new SignalSet(ulong.Parse(arguments[2], CultureInfo.InvariantCulture));
+        int commandSize = int.Parse(arguments[3], CultureInfo.InvariantCulture);
         Posix.CloseOnExec(channel);
         Posix.OpenFiles = Posix.OpenFiles with { Soft = openFileLimit };
         if (OperatingSystem.IsLinux())
@@ -77,10 +96,37 @@ internal sealed unsafe class Guardian
             Posix.Rename(Name);
         }
 
+        if (ReceiveCommand(channel, commandSize) is not { } command)
+        {
+            return ExitCodes.Lost;
+        }
+
         var guardian = new Guardian(channel);
-        JobResult result = guardian.Start(arguments[3..], blocked) ?? guardian.Supervise();
+        JobResult result = guardian.Start(command, blocked) ?? guardian.Supervise();
         guardian.Report(result);
         return result.ExitCode;
+    }
+
+    /// <returns>Null if <c>lockctl</c> has died.</returns>
+    private static byte[][]? ReceiveCommand(int channel, int size)
+    {
+        using var socket = new FileStream(new SafeFileHandle(channel, ownsHandle: false), FileAccess.Read, bufferSize: 0);
+        byte[] line = new byte[size];
+        int received = socket.ReadAtLeast(line, size, throwOnEndOfStream: false);
+        return received == size ? Posix.SplitWords(line) : null;
+    }
+
+    /// <summary>Prints without the risk of blocking, for when the job may still have to be killed.</summary>
+    private static void PrintInBackground(string message)
+    {
+        try
+        {
+            new Thread(() => ErrorOutput.Write(message)) { IsBackground = true }.Start();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The user's limit on processes has been reached. Guarding the job matters more than the message.
+        }
     }
 
     /// <summary>Explains why a program cannot be started, in the wording of a shell.</summary>
@@ -100,7 +146,7 @@ internal sealed unsafe class Guardian
     }
 
     /// <returns>Null if the job is running.</returns>
-    private JobResult? Start(string[] command, SignalSet blocked)
+    private JobResult? Start(byte[][] command, SignalSet blocked)
     {
         do
         {
@@ -119,18 +165,18 @@ internal sealed unsafe class Guardian
         }
 
         Report(new(JobState.Running, 0));
-        byte[][] words = Inherited.LastArguments(command.Length);
-        _main = Posix.Spawn(words[0], words, Inherited.Variables, blocked);
+        _main = Posix.Spawn(command[0], command, Inherited.Variables, blocked);
         if (_main == -Posix.UnknownFormat)
         {
             // Like execvp, let the shell run a script that has no #! line.
-            words = [.. Posix.Encode("/bin/sh", "-c", "exec \"$0\" \"$@\""), .. words];
+            byte[][] words = [.. Posix.Encode("/bin/sh", "-c", "exec \"$0\" \"$@\""), .. command];
             _main = Posix.Spawn(words[0], words, Inherited.Variables, blocked);
         }
 
         if (_main < 0)
         {
-            ErrorOutput.Write($"{command[0]}: {Reason(command[0], -_main)}");
+            string program = Encoding.UTF8.GetString(command[0]);
+            ErrorOutput.Write($"{program}: {Reason(program, -_main)}");
             return new(JobState.FailedToStart, _main == -Posix.NoSuchFile ? ExitCodes.ProgramNotFound : ExitCodes.NotExecutable);
         }
 
@@ -141,6 +187,7 @@ internal sealed unsafe class Guardian
             Posix.StartSession();
         }
 
+        Report(new(JobState.Running, 0));
         return null;
     }
 
@@ -152,14 +199,39 @@ internal sealed unsafe class Guardian
             _ = ProcessTree.Descendants(Environment.ProcessId);
         }
 
-        bool isLost = false;
         bool isTerminated = false;
         int futileKills = 0;
         long next = 0;
-        while (RunsAfterWaiting(until: next))
+        while (true)
         {
+            RemainingProcesses remaining = HandleNextEvent(until: next);
+            if (remaining == RemainingProcesses.None)
+            {
+                return Finish();
+            }
+
             long now = JobDeadline.Now;
-            isLost |= now >= _leaseDeadline.TerminateAt;
+            if (now >= _leaseDeadline.TerminateAt && !_isLost)
+            {
+                // Start over, because an earlier attempt to stop the leftovers has spared the daemons.
+                _isLost = true;
+                _leftoverDeadline = JobDeadline.Never;
+                isTerminated = false;
+                futileKills = 0;
+            }
+
+            if (remaining == RemainingProcesses.Daemons && !_isLost)
+            {
+                if (_isDismissed)
+                {
+                    return Finish();
+                }
+
+                next = _leaseDeadline.TerminateAt;
+                continue;
+            }
+
+            LimitOrExplainWait();
             JobDeadline deadline = JobDeadline.Earliest(_leaseDeadline, _leftoverDeadline);
             if (now < deadline.KillAt)
             {
@@ -167,17 +239,17 @@ internal sealed unsafe class Guardian
                 {
                     // A process that Ctrl-Z has suspended can handle SIGTERM only after SIGCONT.
                     isTerminated = true;
-                    SignalAll(Posix.Terminate);
-                    SignalAll(Posix.Continue);
+                    SignalSurvivors(Posix.Terminate);
+                    SignalSurvivors(Posix.Continue);
                 }
 
                 next = isTerminated ? deadline.KillAt : deadline.TerminateAt;
                 continue;
             }
 
-            futileKills = SignalAll(Posix.Kill) ? 0 : futileKills + 1;
+            futileKills = SignalSurvivors(Posix.Kill) ? 0 : futileKills + 1;
             next = futileKills < ProcessTree.MaxFutileKills ? now + (ProcessTree.KillIntervalMs * 1_000_000) : long.MaxValue;
-            if (futileKills >= ProcessTree.MaxFutileKills && isLost)
+            if (futileKills >= ProcessTree.MaxFutileKills && _isLost)
             {
                 ErrorOutput.Write($"not permitted to stop {DescribeSurvivors()}.");
                 return new(JobState.BeyondReach, ExitCodes.Lost);
@@ -185,44 +257,115 @@ internal sealed unsafe class Guardian
 
             if (futileKills == ProcessTree.MaxFutileKills)
             {
-                ErrorOutput.Write($"not permitted to stop {DescribeSurvivors()}. Keeping the lease until the job has ended.");
+                PrintInBackground($"not permitted to stop {DescribeSurvivors()}. Keeping the lease until the job has ended.");
             }
         }
-
-        if (!isLost && _stopped.Count > 0)
-        {
-            ErrorOutput.Write(
-                $"stopped what was still running {LeftoverSeconds} s after the command had exited: {string.Join(", ", _stopped)}."
-            );
-        }
-
-        return new(JobState.Ended, isLost ? ExitCodes.Lost : _exitCode!.Value);
     }
 
-    /// <summary>Waits for the next event, handles it, and returns whether any process of the job is left.</summary>
-    private bool RunsAfterWaiting(long until)
+    /// <summary>Gives the leftovers of a failed or interrupted job a deadline. The wait for other leftovers is unlimited, and is explained once.</summary>
+    private void LimitOrExplainWait()
+    {
+        if (_exitCode is null || _leftoverDeadline != JobDeadline.Never)
+        {
+            return;
+        }
+
+        if (_exitCode != 0 || _terminationSignal != 0 || _isLost)
+        {
+            _leftoverDeadline = JobDeadline.After(TimeSpan.FromSeconds(LeftoverSeconds), s_killAfter);
+        }
+        else if (JobDeadline.Now - _silentSince >= s_explainWaitAfter.TotalNanoseconds)
+        {
+            _silentSince = null;
+            PrintInBackground($"the command exited a minute ago. Keeping the lease and waiting for {DescribeSurvivors()}.");
+        }
+    }
+
+    /// <summary>Names the leftovers that were stopped, and returns the result. A job that had to be stopped never has exit code 0.</summary>
+    private JobResult Finish()
+    {
+        if (_isLost)
+        {
+            return new(JobState.Ended, ExitCodes.Lost);
+        }
+
+        int exitCode = _exitCode!.Value;
+        if (_stopped.Count == 0)
+        {
+            return new(JobState.Ended, exitCode);
+        }
+
+        string cause = exitCode == 0 ? "the job was interrupted" : "the command had failed";
+        ErrorOutput.Write($"stopped what was still running {LeftoverSeconds} s after {cause}: {string.Join(", ", _stopped)}.");
+        return new(JobState.Ended, exitCode == 0 ? ExitCodes.Signal + _terminationSignal : exitCode);
+    }
+
+    /// <summary>Waits for the next event, handles it, and reports the job's progress to <c>lockctl</c>.</summary>
+    private RemainingProcesses HandleNextEvent(long until)
     {
         Wait(until);
         TakeSignals();
-        int child;
-        while ((child = Posix.Reap(-1, wait: false, out int exitCode)) > 0)
+        RemainingProcesses remaining = ReapChildren();
+        while (remaining > _reported)
         {
-            if (child == _main)
+            // The signal that ended a process may have arrived since the inbox was read. This can also consume a SIGCHLD, so reap again.
+            TakeSignals();
+            _reported = remaining;
+            Report(new(JobState.Running, 0));
+            remaining = ReapChildren();
+        }
+
+        return remaining;
+    }
+
+    /// <summary>Reaps the children that have exited, and returns what remains of the job.</summary>
+    private RemainingProcesses ReapChildren()
+    {
+        int child;
+        do
+        {
+            child = Posix.Reap(-1, wait: false, out int exitCode);
+            if (child > 0 && child == _main)
             {
                 (_main, _exitCode) = (0, exitCode);
-                _leftoverDeadline = JobDeadline.After(TimeSpan.FromSeconds(LeftoverSeconds), s_killAfter);
+                _silentSince = JobDeadline.Now;
             }
-        }
+        } while (child > 0);
 
-        if (ProcessTree.IsAvailable ? child == 0 : _exitCode is null || GroupHasMembers())
-        {
-            return true;
-        }
-
-        // The signal that ended the job may have arrived since the inbox was read.
-        TakeSignals();
-        return false;
+        return FindRemaining(hasChildren: child == 0);
     }
+
+    private RemainingProcesses FindRemaining(bool hasChildren)
+    {
+        if (_exitCode is null)
+        {
+            return RemainingProcesses.Main;
+        }
+
+        if (!ProcessTree.IsAvailable)
+        {
+            int error = SignalGroup(0);
+            return error is 0 or Posix.NotPermitted ? RemainingProcesses.Leftovers : RemainingProcesses.None;
+        }
+
+        if (!hasChildren)
+        {
+            return RemainingProcesses.None;
+        }
+
+        // A leftover that forks and exits during the search hides its child from it, and the lease would be released too early. That
+        // leftover is a zombie afterwards, so the search counts only if there is no zombie.
+        List<ProcessEntry> processes = ProcessTree.Descendants(Environment.ProcessId);
+        int? zombie = Posix.FindZombie();
+        bool isComplete = processes.Count > 0 && zombie is null;
+        return isComplete && processes.TrueForAll(IsDaemon) ? RemainingProcesses.Daemons : RemainingProcesses.Leftovers;
+    }
+
+    private bool IsDaemon(ProcessEntry process) => process.Id != _main && process.Session != _session;
+
+    /// <summary>Lists the processes that must exit before the guardian does. They include the daemons only if the lease is lost.</summary>
+    private List<ProcessEntry> FindSurvivors() =>
+        ProcessTree.Descendants(Environment.ProcessId).FindAll(process => _isLost || !IsDaemon(process));
 
     /// <summary>
     /// Waits for a deadline from <c>lockctl</c>, a signal, or the given time. Deadlines pile up in the socket while this process starts or
@@ -230,8 +373,8 @@ internal sealed unsafe class Guardian
     /// </summary>
     private void Wait(long until)
     {
-        // Poll timeouts do not count time that the machine spends asleep, so the clock is re-read often. An inbox without a descriptor
-        // cannot end the wait, and is checked more often still.
+        // Poll timeouts do not count time that the machine spends asleep, and no event announces that a leftover has become a daemon,
+        // so the timeout is short. An inbox without a descriptor cannot end the wait, and is checked more often still.
         int timeoutMs = (int)Math.Clamp(((until - JobDeadline.Now) / 1_000_000) + 1, 0, _inbox.Descriptor < 0 ? 25 : 200);
         Posix.PollEntry* entries = stackalloc Posix.PollEntry[2];
         entries[0] = new() { Descriptor = _isOrphaned ? -1 : _channel, Wanted = Posix.PollReadable };
@@ -239,8 +382,19 @@ internal sealed unsafe class Guardian
         Posix.Poll(entries, 2, timeoutMs);
         while (!_isOrphaned && Posix.IsReady(_channel, Posix.PollReadable))
         {
-            _isOrphaned = !Posix.TryReceive(_channel, out JobDeadline deadline);
-            _leaseDeadline = _isOrphaned ? _leaseDeadline.Abandoned(s_killAfter) : deadline;
+            if (!Posix.TryReceive(_channel, out JobDeadline deadline))
+            {
+                _isOrphaned = true;
+                _leaseDeadline = _leaseDeadline.Abandoned(s_killAfter);
+            }
+            else if (deadline == JobDeadline.Dismissal)
+            {
+                _isDismissed = true;
+            }
+            else
+            {
+                _leaseDeadline = deadline;
+            }
         }
     }
 
@@ -253,7 +407,7 @@ internal sealed unsafe class Guardian
                 _terminationSignal = signal.Number;
                 if (SharesGroup)
                 {
-                    Forward(signal, process => process.Id == _main || process.Session == _session);
+                    Forward(signal, process => !IsDaemon(process));
                 }
             }
             else if (Signals.Forwarded.Contains(signal.Number))
@@ -294,15 +448,15 @@ internal sealed unsafe class Guardian
         }
     }
 
-    /// <returns>False if the job has no process that the guardian may signal.</returns>
-    private bool SignalAll(int signal)
+    /// <returns>False if no survivor is left that the guardian may signal.</returns>
+    private bool SignalSurvivors(int signal)
     {
         List<string> names = [];
         if (ProcessTree.IsAvailable)
         {
-            names.AddRange(ProcessTree.Signal(ProcessTree.Descendants(Environment.ProcessId), signal).Select(process => process.Name));
+            names.AddRange(ProcessTree.Signal(FindSurvivors(), signal).Select(process => process.Name));
         }
-        else if (SignalGroup(signal))
+        else if (SignalGroup(signal) == 0)
         {
             names.Add("its process group");
         }
@@ -311,25 +465,30 @@ internal sealed unsafe class Guardian
         return names.Count > 0;
     }
 
-    private bool GroupHasMembers() => SignalGroup(0) || Marshal.GetLastPInvokeError() == Posix.NotPermitted;
-
-    private bool SignalGroup(int signal)
+    /// <returns>0, or the error number.</returns>
+    private int SignalGroup(int signal)
     {
         // Move to lockctl's group first, in order to survive the signal and report the job's exit code. The move fails if lockctl has
         // died. The guardian is then killed with the job, and no process is waiting for the exit code.
         Posix.MoveToGroup(0, Posix.GroupOf(Posix.ParentId()));
-        return Posix.Signal(-_group, signal) == 0;
+        int result = Posix.Signal(-_group, signal);
+        int error = Marshal.GetLastPInvokeError();
+
+        // Move back, in order to notice a Ctrl-C that is sent to the leftovers.
+        Posix.MoveToGroup(0, _group);
+        return result == 0 ? 0 : error;
     }
 
-    private static string DescribeSurvivors() =>
-        ProcessTree.IsAvailable && ProcessTree.Descendants(Environment.ProcessId) is { Count: > 0 } survivors
-            ? string.Join(", ", survivors.Select(process => $"{process.Name} (pid {process.Id})"))
-            : "the processes of another user";
+    private string DescribeSurvivors()
+    {
+        if (!ProcessTree.IsAvailable)
+        {
+            return $"process group {_group}";
+        }
 
-    private void Report(JobResult result) => Posix.Send(_channel, new GuardianReport(result, _terminationSignal));
+        string[] names = [.. FindSurvivors().Select(process => $"{process.Name} (pid {process.Id})")];
+        return names.Length > 0 ? string.Join(", ", names) : "the job's other processes";
+    }
+
+    private void Report(JobResult result) => Posix.Send(_channel, new GuardianReport(result, _terminationSignal, _main, _reported));
 }
-
-/// <summary>What a guardian sends to <c>lockctl</c>, before it starts the job and before it exits.</summary>
-/// <param name="Result">The state of the job.</param>
-/// <param name="TerminationSignal">The last termination signal that the guardian has received; 0 if none.</param>
-internal readonly record struct GuardianReport(JobResult Result, int TerminationSignal);

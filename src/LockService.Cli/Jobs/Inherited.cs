@@ -51,14 +51,7 @@ internal static unsafe partial class Inherited
             return [.. ReadList(MacArguments())[^count..]];
         }
 
-        ReadOnlySpan<byte> line = File.ReadAllBytes("/proc/self/cmdline").AsSpan(..^1);
-        List<byte[]> words = [];
-        foreach (Range word in line.Split((byte)0))
-        {
-            words.Add(line[word].ToArray());
-        }
-
-        return [.. words[^count..]];
+        return Posix.SplitWords(File.ReadAllBytes("/proc/self/cmdline"))[^count..];
     }
 
     private static List<byte[]> ReadList(byte*** list)

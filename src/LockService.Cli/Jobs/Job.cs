@@ -48,7 +48,7 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
     internal static string DescribeStop(JobState state) =>
         state == JobState.BeyondReach ? "but the command could not be stopped, and is still running." : "so the command was stopped.";
 
-    /// <summary>Runs the job until all its processes have exited, or the lease is lost.</summary>
+    /// <summary>Runs the job until all its processes except daemons have exited, or the lease is lost.</summary>
     /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
     internal Task<JobResult> RunAsync(Signals? signals) =>
         OperatingSystem.IsWindows() ? WindowsJob.RunAsync(this, signals) : new PosixJob(this, signals).RunAsync();

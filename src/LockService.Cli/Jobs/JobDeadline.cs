@@ -7,6 +7,11 @@ namespace LockService.Cli.Jobs;
 /// <param name="KillAt">When the job gets SIGKILL: a tenth of the TTL before the lease can expire.</param>
 internal readonly record struct JobDeadline(long TerminateAt, long KillAt)
 {
+    internal static JobDeadline Never => new(long.MaxValue, long.MaxValue);
+
+    /// <summary>Not a time, but the message that allows a <see cref="Guardian"/> to exit and leave the job's daemons running.</summary>
+    internal static JobDeadline Dismissal => new(-1, -1);
+
     internal static long Now => Nanoseconds(LeaseClock.Instance.GetElapsedTime(startingTimestamp: 0));
 
     /// <summary>Computes the deadline from a lease and its TTL.</summary>

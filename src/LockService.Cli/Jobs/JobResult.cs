@@ -14,7 +14,7 @@ internal enum JobState
     /// <summary>The guardian is supervising the job. This is never the final state.</summary>
     Running,
 
-    /// <summary>No process of the job is left.</summary>
+    /// <summary>No process of the job is left, except for daemons that may outlive it.</summary>
     Ended,
 
     /// <summary>The job had to be stopped, but has processes of another user, which are still running.</summary>

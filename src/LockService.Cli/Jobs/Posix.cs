@@ -34,6 +34,9 @@ internal static unsafe partial class Posix
 
     private const int Interrupted = 4;
     private const int NoHang = 1;
+    private const int AnyChild = 0;
+    private const int Exited = 4;
+    private const int NoReap = 0x1000000;
     private const int NameProcess = 15;
     private const int SetSubreaper = 36;
     private const int UnixDomain = 1;
@@ -74,6 +77,21 @@ internal static unsafe partial class Posix
     }
 
     internal static byte[][] Encode(params IEnumerable<string> words) => [.. words.Select(Encoding.UTF8.GetBytes)];
+
+    /// <summary>Ends each word with a zero byte, as in <c>/proc/self/cmdline</c>.</summary>
+    internal static byte[] JoinWords(byte[][] words) => [.. words.SelectMany(word => word.Append((byte)0))];
+
+    /// <summary>The inverse of <see cref="JoinWords"/>, for at least one word.</summary>
+    internal static byte[][] SplitWords(ReadOnlySpan<byte> line)
+    {
+        List<byte[]> words = [];
+        foreach (Range word in line[..^1].Split((byte)0))
+        {
+            words.Add(line[word].ToArray());
+        }
+
+        return [.. words];
+    }
 
     /// <summary>Starts a program. It inherits ignored signals, and descriptors that are not close-on-exec.</summary>
     /// <param name="file">The program, which is searched for on the PATH.</param>
@@ -147,6 +165,14 @@ internal static unsafe partial class Posix
 
         exitCode = (status & 0x7f) == 0 ? (status >> 8) & 0xff : ExitCodes.Signal + (status & 0x7f);
         return child;
+    }
+
+    /// <summary>Returns the id of a child that has exited, without reaping it; null if there is none. Linux only.</summary>
+    internal static int? FindZombie()
+    {
+        ChildInfo child = default;
+        WaitId(AnyChild, 0, ref child, Exited | NoHang | NoReap);
+        return child.Id == 0 ? null : child.Id;
     }
 
     /// <summary>Makes this process a subreaper: the new parent of each descendant whose parent exits. Linux only.</summary>
@@ -258,6 +284,9 @@ internal static unsafe partial class Posix
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     private static partial int WaitPid(int process, out int status, int options);
 
+    [LibraryImport("libc", EntryPoint = "waitid")]
+    private static partial void WaitId(int idType, int id, ref ChildInfo child, int options);
+
     [LibraryImport("libc", EntryPoint = "posix_spawnp")]
     private static partial int SpawnPath(
         out int process,
@@ -348,4 +377,12 @@ internal static unsafe partial class Posix
 
     /// <summary><c>struct rlimit</c>.</summary>
     internal readonly record struct Limit(ulong Soft, ulong Hard);
+
+    /// <summary><c>siginfo_t</c> on 64-bit Linux.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 128)]
+    private struct ChildInfo
+    {
+        [FieldOffset(16)]
+        internal int Id;
+    }
 }

@@ -29,12 +29,19 @@ internal sealed class PosixJob(Job job, Signals? signals)
     private static readonly ConcurrentDictionary<int, PosixJob> s_guardians = new();
 
     /// <summary>The children that <c>lockctl</c> had from its start, such as the <c>tee</c> in <c>exec lockctl … > >(tee log)</c>.</summary>
-    private static int[]? s_bystanders;
+    private static HashSet<int>? s_bystanders;
+
+    private static readonly TimeSpan s_reapInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly bool _sharesGroup = signals is not null && ProcessTree.IsAvailable;
+    private readonly byte[] _command = Posix.JoinWords(Inherited.LastArguments(job.Command.Count));
 
     private int _guardian;
     private int _channel;
+    private bool _wasKilledOverdue;
+
+    /// <summary>Whether the command exited before any termination signal and left work behind. Its exit code cannot reflect a later signal.</summary>
+    private bool _leftWorkBeforeSignal;
 
     internal async Task<JobResult> RunAsync()
     {
@@ -58,33 +65,41 @@ internal sealed class PosixJob(Job job, Signals? signals)
         signals?.ForwardTo(null);
         Posix.Reap(_guardian, wait: true, out int guardianExitCode);
         s_guardians.TryRemove(new(_guardian, this));
-        if (report is not var (result, signal))
+        if (report is not var (result, signal, mainProcess, _))
         {
             return job.Lease.IsHeld ? Job.GuardianFailed($"It exited with code {guardianExitCode}.") : new(JobState.Ended, ExitCodes.Lost);
         }
 
         if (result.State == JobState.Running)
         {
-            result = new(await KillOrphansAsync(), ExitCodes.Signal + Posix.Kill);
+            result = new(await KillOrphansAsync(mainProcess), ExitCodes.Signal + Posix.Kill);
         }
 
-        if (!job.Lease.IsHeld && result.ExitCode is ExitCodes.Lost or ExitCodes.Signal + Posix.Kill)
+        bool wasStopped = _wasKilledOverdue || result.ExitCode is ExitCodes.Lost or ExitCodes.Signal + Posix.Kill;
+        if (!job.Lease.IsHeld && wasStopped)
         {
             return result with { ExitCode = ExitCodes.Lost };
         }
 
+        bool failsIfSignalled = job.FailsIfSignalled || (_leftWorkBeforeSignal && result.ExitCode == 0);
+
         // A shell ends its script or loop after Ctrl-C only if the command dies of SIGINT, as flock does whatever its job returns.
         signal = signals is null ? signal : Signals.Received ?? signal;
-        bool isInterrupted = signal == Posix.Interrupt || (signal != 0 && job.FailsIfSignalled);
+        bool isInterrupted = signal == Posix.Interrupt || (signal != 0 && failsIfSignalled);
         return isInterrupted ? result with { ExitCode = ExitCodes.Signal + signal } : result;
     }
 
     /// <summary>Makes this process adopt the job of a guardian that dies, where that is possible. Returns the bystanders.</summary>
-    private static int[] PrepareForFirstJob()
+    private HashSet<int> PrepareForFirstJob()
     {
         if (ProcessTree.IsAvailable)
         {
             Posix.AdoptOrphans();
+            if (signals is null)
+            {
+                _ = KeepReapingOrphansAsync();
+            }
+
             return [.. ProcessTree.Descendants(Environment.ProcessId).Select(process => process.Id)];
         }
 
@@ -107,13 +122,12 @@ internal sealed class PosixJob(Job job, Signals? signals)
             .. Inherited.Variables.Where(variable => !job.Environment.ContainsKey(Encoding.UTF8.GetString(variable).Split('=')[0])),
             .. Posix.Encode(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
         ];
-        byte[][] command = Inherited.LastArguments(job.Command.Count);
         AnonymousPipeServerStream? input = job.Input is null ? null : new(PipeDirection.Out);
         (_channel, int guardiansEnd) = Posix.CreateSocketPair();
         Posix.CloseOnExec(_channel);
         _guardian = Posix.Spawn(
             Encoding.UTF8.GetBytes(Environment.ProcessPath!),
-            Guardian.CommandLine(guardiansEnd, command),
+            Guardian.CommandLine(guardiansEnd, _command.Length),
             environment,
             Guardian.BlockedSignals,
             ownGroup: !_sharesGroup,
@@ -137,7 +151,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
     {
         using var relay = new SignalRelay(_guardian);
         source.ForwardTo(relay.Forward);
-        GuardianReport? report = await SuperviseAsync();
+        GuardianReport? report = await SuperviseAsync(relay);
 
         // A signal to the group can end the job before this process has run its own handler. Wait until the handler has run, or the
         // signal has proved to be a stray one. A job that has lost its guardian must be killed without delay.
@@ -161,8 +175,16 @@ internal sealed class PosixJob(Job job, Signals? signals)
             Posix.SetForegroundGroup(terminal, _guardian);
         }
 
-        signals?.ForwardTo(signal => Posix.Signal(Signals.Termination.Contains(signal) ? -_guardian : _guardian, signal));
-        GuardianReport? report = await SuperviseAsync();
+        signals?.ForwardTo(signal =>
+        {
+            // A signal to the group can miss the guardian, which leaves the group for an instant whenever it checks for leftovers.
+            Posix.Signal(_guardian, signal);
+            if (Signals.Termination.Contains(signal))
+            {
+                Posix.Signal(-_guardian, signal);
+            }
+        });
+        GuardianReport? report = await SuperviseAsync(relay: null);
         if (hasTerminal)
         {
             Posix.SetForegroundGroup(terminal, Posix.OwnGroup());
@@ -172,7 +194,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
     }
 
     /// <summary>Sends deadlines until the guardian exits, and returns its last report. The first deadline starts the job.</summary>
-    private async Task<GuardianReport?> SuperviseAsync()
+    private async Task<GuardianReport?> SuperviseAsync(SignalRelay? relay)
     {
         if (signals is not null && Signals.Received is { } early)
         {
@@ -180,7 +202,8 @@ internal sealed class PosixJob(Job job, Signals? signals)
         }
 
         using var socket = new Socket(new SafeSocketHandle(_channel, ownsHandle: true));
-        Task<GuardianReport?> ended = ReadLastReportAsync(socket);
+        await SendAsync(socket, _command);
+        Task<GuardianReport?> ended = HandleReportsAsync(socket, relay);
         await job.TrackDeadlineAsync(ended, deadline =>
         {
             // A frozen guardian must not block this process.
@@ -197,7 +220,20 @@ internal sealed class PosixJob(Job job, Signals? signals)
         return await ended;
     }
 
-    private static async Task<GuardianReport?> ReadLastReportAsync(Socket socket)
+    private static async Task SendAsync(Socket socket, byte[] message)
+    {
+        try
+        {
+            await socket.SendAsync(message.AsMemory());
+        }
+        catch (SocketException)
+        {
+            // The guardian has exited. Its last report shows how far it got.
+        }
+    }
+
+    /// <returns>The last report, once the guardian has exited.</returns>
+    private async Task<GuardianReport?> HandleReportsAsync(Socket socket, SignalRelay? relay)
     {
         GuardianReport? last = null;
         byte[] buffer = new byte[Unsafe.SizeOf<GuardianReport>()];
@@ -206,6 +242,16 @@ internal sealed class PosixJob(Job job, Signals? signals)
             while (await socket.ReceiveAsync(buffer.AsMemory()) == buffer.Length)
             {
                 last = MemoryMarshal.Read<GuardianReport>(buffer);
+                if (last is { Remaining: RemainingProcesses.Leftovers, TerminationSignal: 0 })
+                {
+                    // A signal to the group reaches the witness at once, and this process's handler and the guardian only later.
+                    SignalSet witnessed = relay?.Witnessed ?? default;
+                    _leftWorkBeforeSignal = !Signals.Termination.Any(witnessed.Contains) && Signals.Received is null;
+                }
+                else if (last is { Remaining: RemainingProcesses.Daemons, Result.State: JobState.Running } && job.Lease.IsHeld)
+                {
+                    await SendAsync(socket, MemoryMarshal.AsBytes([JobDeadline.Dismissal]).ToArray());
+                }
             }
         }
         catch (SocketException)
@@ -221,7 +267,8 @@ internal sealed class PosixJob(Job job, Signals? signals)
     {
         if (ProcessTree.IsAvailable)
         {
-            ProcessTree.Signal(ProcessTree.Descendants(_guardian), Posix.Kill);
+            List<ProcessEntry> killed = ProcessTree.Signal(ProcessTree.Descendants(_guardian), Posix.Kill);
+            _wasKilledOverdue |= killed.Count > 0;
         }
         else
         {
@@ -232,25 +279,23 @@ internal sealed class PosixJob(Job job, Signals? signals)
     }
 
     /// <summary>Kills a job whose guardian has died. On Linux, this process has adopted the job's processes.</summary>
-    private async Task<JobState> KillOrphansAsync()
+    private async Task<JobState> KillOrphansAsync(int mainProcess)
     {
         JobState state = JobState.Ended;
         if (ProcessTree.IsAvailable)
         {
-            HashSet<int> unreaped = [];
+            // If the main process has started a session, that session has the process's id.
+            HashSet<int> sessions = [Posix.SessionOf(0), mainProcess];
             int futileKills = 0;
             while (futileKills < ProcessTree.MaxFutileKills)
             {
-                List<ProcessEntry> killed = ProcessTree.Signal(await FindOrphansAsync(), Posix.Kill);
+                List<ProcessEntry> killed = ProcessTree.Signal(await TraceJobAsync(sessions), Posix.Kill);
                 futileKills = killed.Count > 0 ? 0 : futileKills + 1;
                 await Task.Delay(TimeSpan.FromMilliseconds(ProcessTree.KillIntervalMs), TimeProvider.System);
-
-                // A consumer keeps running, and would accumulate zombies.
-                unreaped.UnionWith(killed.Select(process => process.Id));
-                unreaped.RemoveWhere(process => Posix.Reap(process, wait: false, out _) > 0);
+                await ReapOrphansAsync();
             }
 
-            state = (await FindOrphansAsync()).Count > 0 ? JobState.BeyondReach : JobState.Ended;
+            state = (await TraceJobAsync(sessions)).Count > 0 ? JobState.BeyondReach : JobState.Ended;
         }
         else
         {
@@ -263,6 +308,60 @@ internal sealed class PosixJob(Job job, Signals? signals)
         }
 
         return state;
+    }
+
+    /// <summary>
+    /// Finds the job's processes among the orphans. A consumer has also adopted the daemons of earlier jobs, and an orphan does not show
+    /// which job it came from. So only the processes in the job's sessions count there, along with their descendants.
+    /// </summary>
+    /// <param name="sessions">The job's known sessions. The descendants' sessions are added, because killing their parents erases the link.</param>
+    private async Task<List<ProcessEntry>> TraceJobAsync(HashSet<int> sessions)
+    {
+        List<ProcessEntry> orphans = await FindOrphansAsync();
+        if (signals is not null)
+        {
+            return orphans;
+        }
+
+        HashSet<int> members = [];
+        foreach (ProcessEntry process in orphans)
+        {
+            if (sessions.Contains(process.Session) || members.Contains(process.Parent))
+            {
+                members.Add(process.Id);
+                sessions.Add(process.Session);
+            }
+        }
+
+        return orphans.FindAll(process => members.Contains(process.Id));
+    }
+
+    /// <summary>A consumer adopts the daemons that its jobs leave behind. It keeps running, and would accumulate them as zombies.</summary>
+    private static async Task KeepReapingOrphansAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(s_reapInterval, TimeProvider.System);
+            await ReapOrphansAsync();
+        }
+    }
+
+    private static async Task ReapOrphansAsync()
+    {
+        await s_spawnLock.WaitAsync();
+        try
+        {
+            // A guardian's job is about to reap it, and may signal its id until then. Zombies behind it are left for the next call.
+            while (Posix.FindZombie() is { } zombie && !s_guardians.ContainsKey(zombie))
+            {
+                Posix.Reap(zombie, wait: false, out _);
+                s_bystanders!.Remove(zombie);
+            }
+        }
+        finally
+        {
+            s_spawnLock.Release();
+        }
     }
 
     private static async Task<List<ProcessEntry>> FindOrphansAsync()

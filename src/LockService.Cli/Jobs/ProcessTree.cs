@@ -25,31 +25,56 @@ internal static class ProcessTree
     /// <param name="except">Processes to leave out, along with their descendants.</param>
     internal static List<ProcessEntry> Descendants(int root, params IEnumerable<int> except)
     {
-        ILookup<int, ProcessEntry>? byParent = s_listsChildren
-            ? null
-            : ReadAll(Subdirectories("/proc")).ToLookup(process => process.Parent);
+        Lazy<ILookup<int, ProcessEntry>> byParent = new(() => ReadAll().ToLookup(process => process.Parent));
         HashSet<int> seen = [.. except];
         List<ProcessEntry> found = [];
-        AddChildren(root);
+        AddChildren(root, isHidden: false);
         for (int i = 0; i < found.Count; i++)
         {
-            AddChildren(found[i].Id);
+            AddChildren(found[i].Id, found[i].IsHidden);
         }
 
         return found;
 
-        void AddChildren(int parent) => found.AddRange((byParent?[parent] ?? ChildrenOf(parent)).Where(child => seen.Add(child.Id)));
+        // A hidden child of a hidden process is found only after its parent has exited, when a subreaper has adopted it.
+        void AddChildren(int parent, bool isHidden)
+        {
+            foreach (ProcessEntry child in ChildrenOf(parent, isHidden))
+            {
+                if (seen.Add(child.Id))
+                {
+                    found.Add(child);
+                }
+            }
+        }
+
+        IEnumerable<ProcessEntry> ChildrenOf(int parent, bool isHidden)
+        {
+            if (isHidden || !s_listsChildren)
+            {
+                return byParent.Value[parent];
+            }
+
+            return ReadChildren(parent);
+        }
     }
 
     /// <summary>Sends a signal to each process, and returns those that received it.</summary>
     internal static List<ProcessEntry> Signal(List<ProcessEntry> processes, int signal) =>
         processes.FindAll(process => Posix.Signal(process.Id, signal) == 0);
 
-    /// <returns>Null if the process has exited, or is hidden because it belongs to another user.</returns>
-    internal static ProcessEntry? Read(int process)
+    /// <returns>Null if the process has exited, or is hidden.</returns>
+    internal static ProcessEntry? Read(int process) => ParseStat(process, ReadStat(process));
+
+    /// <summary>Reads the signals that were sent to a process which blocks them. Empty if the process does not exist.</summary>
+    internal static SignalSet PendingSignals(int process) =>
+        ReadText($"/proc/{process}/status").Split("\nShdPnd:") is [_, var rest]
+            ? new(ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture))
+            : default;
+
+    private static ProcessEntry? ParseStat(int process, string stat)
     {
         // The name in parentheses can contain any character. See proc_pid_stat(5) for the fields that follow it.
-        string stat = ReadText($"/proc/{process}/stat");
         int nameEnd = stat.LastIndexOf(')');
         if (nameEnd < 0)
         {
@@ -63,17 +88,35 @@ internal static class ProcessTree
         return state == "Z" && threads <= 1 ? null : new(process, name, Parse(fields[1]), Parse(fields[2]), Parse(fields[3]));
     }
 
-    /// <summary>Reads the signals that were sent to a process which blocks them. Empty if the process does not exist.</summary>
-    internal static SignalSet PendingSignals(int process) =>
-        ReadText($"/proc/{process}/status").Split("\nShdPnd:") is [_, var rest]
-            ? new(ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture))
-            : default;
+    private static IEnumerable<ProcessEntry> ReadChildren(int parent) =>
+        Subdirectories($"/proc/{parent}/task")
+            .SelectMany(thread => ParseIds(ReadText($"/proc/{parent}/task/{thread}/children").Split(' ')))
+            .Select(child => ReadChild(parent, child))
+            .OfType<ProcessEntry>();
 
-    private static IEnumerable<ProcessEntry> ChildrenOf(int parent) =>
-        ReadAll(Subdirectories($"/proc/{parent}/task").SelectMany(thread => ReadText($"/proc/{parent}/task/{thread}/children").Split(' ')));
+    /// <summary>
+    /// The mount option <c>hidepid</c> hides other users' processes, and also this user's setcap and setgid programs, which it can
+    /// signal. The parent still lists a hidden child, and system calls still return its group and session.
+    /// </summary>
+    private static ProcessEntry? ReadChild(int parent, int child)
+    {
+        string stat = ReadStat(child);
+        if (stat.Length > 0)
+        {
+            return ParseStat(child, stat);
+        }
 
-    private static IEnumerable<ProcessEntry> ReadAll(IEnumerable<string> names) =>
-        names.Where(name => name is [>= '0' and <= '9', ..]).Select(id => Read(Parse(id))).OfType<ProcessEntry>();
+        int group = Posix.GroupOf(child);
+        int session = Posix.SessionOf(child);
+        return session < 0 ? null : new(child, "a hidden process", parent, group, session, IsHidden: true);
+    }
+
+    private static IEnumerable<ProcessEntry> ReadAll() => ParseIds(Subdirectories("/proc")).Select(Read).OfType<ProcessEntry>();
+
+    private static string ReadStat(int process) => ReadText($"/proc/{process}/stat");
+
+    private static IEnumerable<int> ParseIds(IEnumerable<string> names) =>
+        names.Where(name => name is [>= '0' and <= '9', ..]).Select(Parse);
 
     private static int Parse(string number) => int.Parse(number, CultureInfo.InvariantCulture);
 
@@ -96,5 +139,5 @@ internal static class ProcessTree
     }
 }
 
-/// <summary>A process, with the ids of its parent, its process group and its session.</summary>
-internal sealed record ProcessEntry(int Id, string Name, int Parent, int Group, int Session);
+/// <summary>A process, with the ids of its parent, its process group and its session. <c>/proc</c> does not show a hidden process.</summary>
+internal sealed record ProcessEntry(int Id, string Name, int Parent, int Group, int Session, bool IsHidden = false);

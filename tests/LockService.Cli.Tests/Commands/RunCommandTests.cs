@@ -138,10 +138,11 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
     [Fact]
     public async Task Guardian_that_starts_slowly_follows_the_latest_deadline()
     {
-        // The guardian reads its deadlines from descriptor 3. One write delivers a deadline that has passed, and a renewed one.
-        ProcessStartInfo start = ChildProcess.StartInfo("sh", "-c", "exec \"$0\" guard-job 3 1024 0 sh -c 'exit 7' 3<&0", Lockctl.Path);
+        // The guardian reads from descriptor 3. After the command, one write delivers a deadline that has passed, and a renewed one.
+        ProcessStartInfo start = ChildProcess.StartInfo("sh", "-c", "exec \"$0\" guard-job 3 1024 0 13 3<&0", Lockctl.Path);
         start.RedirectStandardInput = true;
         using Process guardian = Process.Start(start)!;
+        guardian.StandardInput.BaseStream.Write("sh\0-c\0exit 7\0"u8);
         guardian.StandardInput.BaseStream.Write(MemoryMarshal.AsBytes<long>([1, 1, long.MaxValue, long.MaxValue]));
 
         await Eventually.CompletesAsync("the guardian exits", guardian.WaitForExitAsync());

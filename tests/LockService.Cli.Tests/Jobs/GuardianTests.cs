@@ -5,12 +5,12 @@ using Xunit;
 
 namespace LockService.Cli.Tests.Jobs;
 
-/// <summary>Where a job differs from one under <c>flock</c>: forwarded signals, leftover processes, and the end of the lease.</summary>
+/// <summary>Where a job differs from one under <c>flock</c>: forwarded signals, and the end of the lease.</summary>
 /// <remarks>These tests mostly wait for deadlines, so they have a service of their own and run beside the others.</remarks>
 [Trait("Category", "Integration")]
 public sealed class GuardianTests(ServiceFixture service) : IClassFixture<ServiceFixture>
 {
-    private const string GroupOnlyWarning =
+    internal const string GroupOnlyWarning =
         "lockctl: LOCKCTL_PROCESS_GROUP_ONLY is for tests: a process that leaves the job's process group can outlive the lease.";
 
     [Theory]
@@ -31,21 +31,6 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
         );
 
         Assert.Equal($"status 143\nlock: 75{errors}", result);
-    }
-
-    [Fact]
-    public async Task Leftover_process_gets_SIGTERM_and_then_SIGKILL_and_is_named()
-    {
-        const string Script = """
-            echo '$| = 1; $SIG{TERM} = sub { print "terminated\n" }; sleep 1 while 1' > ../daemon
-            lockctl run $NAME -- sh -c 'perl ../daemon & echo $! > ../pid; exit 7' 2>&1
-            echo $?; test ! -e /proc/$(< ../pid)
-            """;
-        const string Expected = "terminated\nlockctl: stopped what was still running 10 s after the command had exited:";
-
-        string[] results = await Task.WhenAll(RunAsync(Script), RunAsync($"export LOCKCTL_PROCESS_GROUP_ONLY=1\n{Script}"));
-
-        Assert.Equal([$"status 0\n{Expected} perl.\n7", $"status 0\n{GroupOnlyWarning}\n{Expected} its process group.\n7"], results);
     }
 
     [Theory]
@@ -141,6 +126,52 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
     }
 
     [Fact]
+    public async Task Killing_every_process_that_names_the_script_spares_the_guardian_which_stops_the_rest() =>
+        Assert.Equal(
+            "status 0",
+            await RunAsync(
+                """
+                echo 'sleep 1000 & echo $! > ../pid; : > ../ready; wait' > ../$NAME.sh
+                lockctl run $NAME -- sh ../$NAME.sh & disown
+                await ../ready; pkill -STOP -f $NAME.sh; pkill -KILL -f $NAME.sh
+                while [ -e /proc/$(< ../pid)/cwd ]; do sleep 0.05; done
+                """
+            )
+        );
+
+    [Fact]
+    public async Task Process_that_hidepid_hides_is_signalled_awaited_and_killed()
+    {
+        const string Mount = "mount -t proc -o hidepid=2,gid=65534 proc /proc && exec \"$@\"";
+        string[] wrapper = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", Mount, "-"];
+        await using var probe = Lockctl.StartCommand(service.Address, ["true"], wrapper);
+        Assert.SkipUnless(await probe.EndAsync() == 0, "Only root can mount /proc, and not under Docker's default profile.");
+
+        // A program that its user cannot read is hidden, just as a setcap program is.
+        string result = await ShellScript.RunAsync(
+            service.Address,
+            """
+            cd ..; install -m 111 /bin/sh bin/hidden
+            lockctl run $NAME -- hidden -c 'trap "echo terminated; exit" TERM; echo $$ > pid; sh -c ": > ready; exec sleep 1000" & wait' &
+            await ready; test -e /proc/$(< pid) || echo hidden; kill $!; wait $!
+
+            lockctl run $NAME -- sh -c 'daemon sleep 1000; hidden -c "sleep 0.5; echo awaited" &'; echo returned
+
+            echo 'echo $$ > pid; : > nested; await never' > inner
+            lockctl run $NAME -- hidden -c 'hidden inner; :' 2>&1 &
+            await nested; lockctl lock force-release $NAME 2> /dev/null; wait $!
+            kill -0 $(< pid) 2> /dev/null || echo killed
+            """,
+            wrapper: wrapper
+        );
+
+        Assert.Equal(
+            "status 0\nhidden\nterminated\nawaited\nreturned\nlockctl: lost the lease on NAME, so the command was stopped.\nkilled",
+            result
+        );
+    }
+
+    [Fact]
     public async Task At_a_terminal_no_process_outlives_the_lease_whichever_part_is_killed_or_frozen()
     {
         string[] faults =
@@ -193,7 +224,7 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
             .. "setpriv --bounding-set=-all,+setuid --inh-caps=-all".Split(' '),
             Lockctl.Path,
             .. "run sudo -- setpriv --reuid=65534 sh -c".Split(' '),
-            "exec 3<&0; cat <&3 2> /dev/null &",
+            "exec 3<&0; cat <&3 2> /dev/null & exit 1",
         ]);
         start.RedirectStandardInput = true;
         using Process lockctl = Process.Start(start)!;

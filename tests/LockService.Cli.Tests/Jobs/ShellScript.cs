@@ -11,6 +11,7 @@ internal static class ShellScript
         cd "$ROOT" && mkdir bin work && mkfifo keys
         helper() { printf '#!/bin/sh\n%s\n' "$2" > "bin/$1"; chmod +x "bin/$1"; }
         helper await 'until [ -e "$1" ]; do sleep 0.02; done'
+        helper daemon 'exec perl -MPOSIX -e "fork and exit; setsid; POSIX::close \$_ for 3..20; exec @ARGV" "$@" <> /dev/null >&0 2>&0'
         helper press 'printf "$1" > "$ROOT/keys"'
         helper settle 'while pgrep --session 0 job-guardian > /dev/null; do sleep 0.02; done'
         ln -s "$0" bin/lockctl
@@ -32,7 +33,8 @@ internal static class ShellScript
     /// <param name="service">The service's URL.</param>
     /// <param name="script">The script. <c>$NAME</c> is an unused resource name, and <c>$ROOT</c> the parent of its directory.</param>
     /// <param name="atTerminal">Whether the script has a controlling terminal, which is also its standard streams.</param>
-    internal static async Task<string> RunAsync(Uri service, string script, bool atTerminal = false)
+    /// <param name="wrapper">A command to run the script under, as for <see cref="Lockctl.StartCommand"/>.</param>
+    internal static async Task<string> RunAsync(Uri service, string script, bool atTerminal = false, string[]? wrapper = null)
     {
         DirectoryInfo root = Directory.CreateTempSubdirectory("lockctl-");
         try
@@ -40,7 +42,8 @@ internal static class ShellScript
             await File.WriteAllTextAsync(Path.Combine(root.FullName, "script"), script);
             await using var shell = Lockctl.StartCommand(
                 service,
-                [$"NAME={root.Name}", "sh", "-c", Driver, Lockctl.Path, $"{atTerminal}", root.FullName]
+                [$"NAME={root.Name}", "sh", "-c", Driver, Lockctl.Path, $"{atTerminal}", root.FullName],
+                wrapper
             );
             await shell.EndAsync();
             return (await shell.Output + await shell.Errors)
