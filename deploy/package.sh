@@ -241,10 +241,11 @@ dotnet_client() {
   add_to_sbom dotnet "$builds/bin/LockService.Client/release_net10.0/LockService.Client.deps.json"
 }
 
-# The test host runs the service, so it depends on a package of every project.
+# The test host contains the service's assemblies, so the SBOM lists the service's dependencies for it.
 dotnet_testhost() {
-  pack Contracts Client ZooKeeper EmbeddedStore Store Recipes Recipes.Preview Api TestHost
-  add_to_sbom dotnet "$builds/bin/LockService.TestHost/release/LockService.TestHost.deps.json"
+  pack Contracts Client TestHost
+  add_to_sbom dotnet "$builds/bin/LockService.TestHost/release/LockService.TestHost.deps.json" \
+    "$builds/bin/LockService.Api/release/LockService.Api.deps.json"
 }
 
 # A source archive for a "replace" directive in go.mod, for those who cannot use "go get".

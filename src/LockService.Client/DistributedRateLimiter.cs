@@ -19,7 +19,7 @@ public sealed class DistributedRateLimiter : RateLimiter
 {
     private static readonly Result s_needsRequest = new(isAcquired: false, MetadataName.ReasonPhrase.Name, "Call AcquireAsync.");
 
-    private readonly RateLimits _rateLimits;
+    private readonly RateLimitClient _rateLimits;
     private readonly string _name;
     private readonly DistributedRateLimiterOptions _options;
     private readonly Result _unavailable;
@@ -36,11 +36,11 @@ public sealed class DistributedRateLimiter : RateLimiter
     /// <param name="name">The rate limit's name. Limiters with the same name share their permits.</param>
     /// <param name="options">The limit, and the behaviour during an outage.</param>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
-    public DistributedRateLimiter(RateLimits rateLimits, string name, DistributedRateLimiterOptions options)
+    public DistributedRateLimiter(RateLimitClient rateLimits, string name, DistributedRateLimiterOptions options)
     {
         ArgumentNullException.ThrowIfNull(rateLimits);
         ArgumentNullException.ThrowIfNull(options);
-        _ = ResourcePath.Of(RateLimits.Kind, name);
+        _ = ResourcePath.Of(RateLimitClient.Kind, name);
         options.ThrowIfInvalid();
         (_rateLimits, _name, _options, _remaining) = (rateLimits, name, options, options.Capacity);
         _unavailable = new Result(options.AllowWhenUnavailable, MetadataName.ReasonPhrase.Name, "LockService is unavailable.");
@@ -112,7 +112,7 @@ public sealed class DistributedRateLimiter : RateLimiter
         try
         {
             // No idempotency key: a record for every request of the application would cost more than a permit that is taken twice.
-            reply = await _rateLimits.TakeAsync(_name, request, hasKey: false, timeout.Token).ConfigureAwait(false);
+            reply = await _rateLimits.TakeWithoutKeyAsync(_name, request, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or LockServiceException { IsTransient: true })
         {

@@ -11,7 +11,7 @@ namespace LockService.Client;
 /// <param name="elections">The client's elections, from dependency injection.</param>
 /// <param name="election">The election's name, the same in all processes.</param>
 /// <param name="options">The candidate's name and the TTL. <see cref="LeaseOptions.Wait"/> is ignored: the wait is unlimited.</param>
-public abstract partial class LeaderService(Elections elections, string election, CampaignOptions? options = null) : BackgroundService
+public abstract partial class LeaderService(ElectionClient elections, string election, CampaignOptions? options = null) : BackgroundService
 {
     private static readonly TimeSpan s_restartDelay = TimeSpan.FromSeconds(1);
 

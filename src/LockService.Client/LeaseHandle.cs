@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
@@ -51,18 +52,18 @@ public abstract class LeaseHandle : IAsyncDisposable
     /// Higher than the token of every earlier exclusive grant. Send it with your writes, so that your storage can reject a client that
     /// stalled and lost its lease.
     /// </summary>
-    public long FencingToken { get; }
+    public virtual long FencingToken { get; }
 
     /// <summary>The secret that identifies the lease in other requests, such as transactions. Do not log it.</summary>
     [JsonIgnore]
-    public string LeaseId => Lease.Id;
+    public virtual string LeaseId => Lease.Id;
 
     /// <summary>
     /// Cancelled when the lease is revoked, when it is about to expire because renewals have failed, and when the client is disposed.
     /// Disposing the handle cancels it only to stop a function that the client runs under the lease.
     /// </summary>
     [JsonIgnore]
-    public CancellationToken Lost
+    public virtual CancellationToken Lost
     {
         get
         {
@@ -74,13 +75,13 @@ public abstract class LeaseHandle : IAsyncDisposable
     /// <summary>
     /// Whether the lease is held now. This reads the clock, so it is accurate even directly after a pause or a system sleep.
     /// </summary>
-    public bool IsHeld => _released == 0 && Lease.IsHeld;
+    public virtual bool IsHeld => _released == 0 && Lease.IsHeld;
 
     /// <summary>
     /// The time until the lease can expire if no further renewal succeeds. <see cref="Lost"/> is cancelled
     /// <see cref="LeaseOptions.Margin"/> earlier.
     /// </summary>
-    public TimeSpan Remaining => Lease.Remaining;
+    public virtual TimeSpan Remaining => Lease.Remaining;
 
     internal Lease Lease { get; }
 
@@ -90,16 +91,9 @@ public abstract class LeaseHandle : IAsyncDisposable
     /// <summary>Whether several functions run under the lease at a time, so that none of them can speak for the others.</summary>
     private protected virtual bool HasConcurrentFunctions => false;
 
-    /// <exception cref="NotSupportedException">The handle was created for a unit test.</exception>
-    private protected LeaseService Leases =>
-        _leases
-        ?? throw new NotSupportedException(
-            "This handle was created for a test and has no service. Override the method that your test calls."
-        );
-
     /// <summary>Throws unless the lease is held now.</summary>
     /// <exception cref="LeaseLostException">The lease was lost or has been released.</exception>
-    public void ThrowIfLost()
+    public virtual void ThrowIfLost()
     {
         if (!IsHeld)
         {
@@ -112,7 +106,7 @@ public abstract class LeaseHandle : IAsyncDisposable
     /// If the client is running a function under the lease, as in <c>ShareWorkAsync</c>, that function is cancelled, and the lease is released
     /// when it has returned. This method waits up to 5 s for that. A function under a lock or a leader's function may release its own lease.
     /// </remarks>
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         Task returned = _functions.WhenIdle();
         if (returned.IsCompleted || _released != 0 || (_functions.IncludesCaller && !HasConcurrentFunctions))
@@ -166,9 +160,13 @@ public abstract class LeaseHandle : IAsyncDisposable
     internal void Forget()
     {
         _released = 1;
-        Leases.Forget(Lease);
+        Leases().Forget(Lease);
         _scope?.Dispose();
     }
+
+    /// <exception cref="NotSupportedException">The handle was created for a unit test.</exception>
+    private protected LeaseService Leases([CallerMemberName] string member = "") =>
+        _leases ?? throw TestDoubles.NotOverridden(this, member);
 
     /// <summary>Runs a function, for whose end the disposal of this handle or of the client waits.</summary>
     private protected async Task TrackAsync(Func<Task> function)
@@ -187,7 +185,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         Lease.BeginPendingRelease();
         try
         {
-            CallResult result = await Leases.Calls.SendAsync(call with { ServesLease = true }, cancellationToken).ConfigureAwait(false);
+            CallResult result = await Leases().Calls.SendAsync(call with { ServesLease = true }, cancellationToken).ConfigureAwait(false);
             if (!result.SucceededUnless(ErrorCodes.LeaseLost))
             {
                 if (_released == 0)

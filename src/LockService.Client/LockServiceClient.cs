@@ -1,5 +1,6 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
+using LockService.Client.Workers;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -9,10 +10,12 @@ namespace LockService.Client;
 /// The client for LockService. It is thread-safe; use one instance per process, so that all leases are renewed in one request. Up to 64 calls
 /// run at once, and the others queue in the client.
 /// </summary>
-public sealed class LockServiceClient : IAsyncDisposable
+public class LockServiceClient : IAsyncDisposable, IDisposable
 {
     /// <summary>The name of the client's <c>ActivitySource</c> and <c>Meter</c>, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.</summary>
     public const string TelemetryName = ClientTelemetry.SourceName;
+
+    private readonly ClientContext? _context;
 
     /// <summary>Creates a client, which connects on its first call.</summary>
     /// <param name="options">The service's URL and other settings. By default they come from environment variables.</param>
@@ -25,54 +28,69 @@ public sealed class LockServiceClient : IAsyncDisposable
         options.ThrowIfInvalid();
         LeaseClock clock = LeaseClock.Instance;
         logger ??= NullLogger<LockServiceClient>.Instance;
-        Calls = new ServiceCaller(options, clock, logger);
-        var events = new EventStream(Calls, clock);
-        Leases = new LeaseService(Calls, events, options.RetryTimeout, clock, logger);
-        Locks = new Locks(Calls, Leases, events, options.Owner);
-        Semaphores = new Semaphores(Calls, Leases, events, options.Owner);
-        Elections = new Elections(Calls, Leases, events, logger, options.Owner);
-        Groups = new Groups(Calls, Leases, events);
-        Queues = new Queues(Leases, events, clock, logger, options);
-        Counters = new Counters(Calls);
-        RateLimits = new RateLimits(Calls);
-        Once = new Once(Leases, options.Owner);
-        Configuration = new Configuration(Calls);
-        Transactions = new Transactions(Leases);
+        var calls = new ServiceCaller(options, clock, logger);
+        var events = new EventStream(calls, clock);
+        var leases = new LeaseService(calls, events, options.RetryTimeout, clock, logger);
+        _context = new ClientContext(calls, leases, events, clock, logger, options.Owner, MessageJson.Prepare(options.SerializerOptions));
+        Locks = new LockClient(_context);
+        Semaphores = new SemaphoreClient(_context);
+        Elections = new ElectionClient(_context);
+        Groups = new GroupClient(_context);
+        Queues = new QueueClient(_context);
+        Counters = new CounterClient(_context);
+        RateLimits = new RateLimitClient(_context);
+        Once = new OnceClient(_context);
+        Configuration = new ConfigurationClient(_context);
+        Transactions = new TransactionClient(_context);
     }
 
+    /// <summary>Creates an instance without a service, for test doubles that override its members.</summary>
+    protected LockServiceClient() { }
+
     /// <summary>Exclusive and shared locks.</summary>
-    public Locks Locks { get; }
+    public virtual LockClient Locks => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Counting semaphores.</summary>
-    public Semaphores Semaphores { get; }
+    public virtual SemaphoreClient Semaphores => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Leader election.</summary>
-    public Elections Elections { get; }
+    public virtual ElectionClient Elections => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Group membership and partition assignment. Preview: the API may change in a minor release.</summary>
-    public Groups Groups { get; }
+    public virtual GroupClient Groups => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Message queues with at-least-once delivery.</summary>
-    public Queues Queues { get; }
+    public virtual QueueClient Queues => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Atomic 64-bit counters.</summary>
-    public Counters Counters { get; }
+    public virtual CounterClient Counters => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Rate limits that all clients share. Preview: the API may change in a minor release.</summary>
-    public RateLimits RateLimits { get; }
+    public virtual RateLimitClient RateLimits => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Cached values that only one client computes. Preview: the API may change in a minor release.</summary>
-    public Once Once { get; }
+    public virtual OnceClient Once => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Versioned configuration values. Preview: the API may change in a minor release.</summary>
-    public Configuration Configuration { get; }
+    public virtual ConfigurationClient Configuration => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Transactions, which apply several operations atomically. Preview: the API may change in a minor release.</summary>
-    public Transactions Transactions { get; }
+    public virtual TransactionClient Transactions => field ?? throw TestDoubles.NotOverridden(this);
 
-    internal ServiceCaller Calls { get; }
+    internal ServiceCaller Calls => _context!.Calls;
 
-    internal LeaseService Leases { get; }
+    internal LeaseService Leases => _context!.Leases;
+
+    /// <summary>
+    /// Checks that an instance is ready and accepts the client's credentials, whatever their permissions. It asks all instances at once,
+    /// without retries, and returns with the first success. An instance has 8 s to respond.
+    /// </summary>
+    /// <exception cref="LockServiceException">Every instance was unavailable or rejected the credentials.</exception>
+    public virtual Task PingAsync(CancellationToken cancellationToken = default)
+    {
+        ClientContext context = _context ?? throw TestDoubles.NotOverridden(this);
+        return context.Calls.PingAsync(cancellationToken);
+    }
 
     /// <summary>
     /// Asks all work to stop: cancels the tokens of handles and handlers, stops the consumers, and withdraws the requests for leases. Waits up
@@ -82,9 +100,21 @@ public sealed class LockServiceClient : IAsyncDisposable
     /// A lease is renewed until its handle is disposed or its function returns, and is released only then, even if that is after this
     /// method has returned. If the process exits first, the lease expires.
     /// </remarks>
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
-        await Leases.DisposeAsync().ConfigureAwait(false);
-        Calls.Dispose();
+        if (_context is not null)
+        {
+            await Leases.DisposeAsync().ConfigureAwait(false);
+            Calls.Dispose();
+        }
+
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Calls <see cref="DisposeAsync"/>, and blocks until it has finished.</summary>
+    public virtual void Dispose()
+    {
+        DisposeAsync().AsTask().GetAwaiter().GetResult();
+        GC.SuppressFinalize(this);
     }
 }

@@ -1,9 +1,11 @@
-using LockService.Client.Calls;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace LockService.Client;
 
-/// <summary>Checks that the service is reachable and ready. Register it with <c>AddHealthChecks().AddCheck</c>.</summary>
+/// <summary>
+/// Is healthy if an instance is ready and accepts the client's credentials (<see cref="LockServiceClient.PingAsync"/>). Register it with
+/// <c>AddHealthChecks().AddCheck</c>.
+/// </summary>
 /// <param name="client">The application's client.</param>
 public sealed class LockServiceHealthCheck(LockServiceClient client) : IHealthCheck
 {
@@ -11,11 +13,14 @@ public sealed class LockServiceHealthCheck(LockServiceClient client) : IHealthCh
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        CallResult result = await client
-            .Calls.SendOnceAsync(Call.Get("/readyz"), dueAt: long.MaxValue, cancellationToken)
-            .ConfigureAwait(false);
-        return result.Problem is null
-            ? HealthCheckResult.Healthy()
-            : new HealthCheckResult(context.Registration.FailureStatus, result.Problem.Detail);
+        try
+        {
+            await client.PingAsync(cancellationToken).ConfigureAwait(false);
+            return HealthCheckResult.Healthy();
+        }
+        catch (LockServiceException e)
+        {
+            return new HealthCheckResult(context.Registration?.FailureStatus ?? HealthStatus.Unhealthy, e.Message);
+        }
     }
 }

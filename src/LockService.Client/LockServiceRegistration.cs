@@ -1,7 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using LockService.Client.Calls;
+using LockService.Client.Settings;
+using LockService.Client.Workers;
 using Medallion.Threading;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -13,15 +18,34 @@ public static class LockServiceRegistration
     /// <summary>The client's name in <see cref="IHttpClientFactory"/>. Pass it to <c>AddHttpClient</c> to add message handlers.</summary>
     public const string HttpClientName = "LockService";
 
+    /// <inheritdoc cref="AddLockService(IServiceCollection, Action{LockServiceOptions})"/>
+    /// <param name="services">The application's services.</param>
+    /// <param name="section">
+    /// The settings, named as the properties of <see cref="LockServiceOptions"/>. <c>Url</c> may be a comma-separated list. A missing or
+    /// empty setting keeps its default. The section is read once, when the host starts.
+    /// </param>
+    /// <param name="configure">Changes the options after the section has been read.</param>
+    public static IServiceCollection AddLockService(
+        this IServiceCollection services,
+        IConfigurationSection section,
+        Action<LockServiceOptions>? configure = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        return services.Configure<LockServiceOptions>(options => OptionsBinder.Bind(section, options)).AddLockService(configure);
+    }
+
     /// <summary>
-    /// Registers one <see cref="LockServiceClient"/>, its parts (<see cref="Locks"/>, <see cref="Queues"/> and so on) and the
+    /// Registers one <see cref="LockServiceClient"/>, its parts (<see cref="LockClient"/>, <see cref="QueueClient"/> and so on) and the
     /// DistributedLock providers as singletons. A graceful shutdown disposes the client, which asks all work to stop.
     /// </summary>
+    /// <remarks>An invalid option fails the host's start with <see cref="OptionsValidationException"/>. An unavailable service does not.</remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets options. By default they come from environment variables.</param>
     public static IServiceCollection AddLockService(this IServiceCollection services, Action<LockServiceOptions>? configure = null)
     {
-        services.AddOptions<LockServiceOptions>().Configure(configure ?? (_ => { }));
+        services.AddOptions<LockServiceOptions>().Configure(configure ?? (_ => { })).ValidateOnStart();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<LockServiceOptions>, OptionsValidator>());
         // The handler lives as long as the client and recycles its own connections. Request logging is off, because renewals would flood
         // the log.
         services
@@ -46,6 +70,30 @@ public static class LockServiceRegistration
         AddPart<IDistributedReaderWriterLockProvider>(services, client => new DistributedLockProvider(client));
         AddPart<IDistributedSemaphoreProvider>(services, client => new DistributedLockProvider(client));
         return services;
+    }
+
+    /// <summary>
+    /// Adds a hosted service that consumes a queue as <see cref="QueueClient.ConsumeAsync{T}"/> does, with a new scope for each message. It
+    /// needs <c>AddLockService</c>. An outage never stops the host; a permanent error, such as a missing permission, does.
+    /// </summary>
+    /// <typeparam name="TBody">The type into which bodies are deserialized.</typeparam>
+    /// <typeparam name="THandler">The handler. It is registered as a scoped service, unless it is registered already.</typeparam>
+    /// <param name="services">The application's services.</param>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">The concurrency, the lease and the retry delay.</param>
+    /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
+    public static IServiceCollection AddQueueConsumer<
+        TBody,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(this IServiceCollection services, string queue, ConsumerOptions? options = null)
+        where THandler : class, IQueueMessageHandler<TBody>
+    {
+        _ = ResourcePath.Of("queues", queue);
+        options?.ThrowIfInvalid();
+        services.TryAddScoped<THandler>();
+
+        // AddHostedService would drop a second queue with the same handler.
+        return services.AddSingleton<IHostedService>(provider => new ConsumerService<TBody, THandler>(provider, queue, options));
     }
 
     /// <summary>

@@ -1,10 +1,7 @@
-using LockService.Api.Hosting;
 using LockService.Client;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace LockService.TestHost;
 
@@ -12,42 +9,28 @@ namespace LockService.TestHost;
 /// The real service inside the test process, with its state in memory and on a free loopback port. It runs from construction to disposal, so
 /// it can be an xUnit fixture as it is: <c>IClassFixture&lt;LockServiceTestHost&gt;</c>. Each instance has its own state.
 /// </summary>
-/// <remarks>It ignores environment variables and <c>appsettings.json</c>, which belong to the application under test.</remarks>
+/// <remarks>
+/// It ignores environment variables and <c>appsettings.json</c>, which belong to the application under test. It exports no telemetry, and
+/// does not include the native library that the embedded store needs to write to a disk.
+/// </remarks>
 public class LockServiceTestHost : IDisposable, IAsyncDisposable
 {
-    private static readonly string[] s_arguments =
-    [
-        "--urls=http://127.0.0.1:0",
-        "--environment=Production",
-        "--applicationName=LockService.Api",
-        "--LockService:Store=memory",
-        "--LockService:DrainDelayMs=0",
-        "--Logging:LogLevel:Default=Warning",
-        $"--Logging:LogLevel:{Api.Audit.AuditMiddleware.Category}=None",
-    ];
+    private static readonly TimeSpan s_maxStartTime = TimeSpan.FromMinutes(1);
 
     private readonly WebApplication _app;
     private int _isDisposed;
 
-    /// <summary>Starts the service with its default settings, and blocks until it is listening.</summary>
+    /// <summary>Starts the service with its default settings, and blocks until it is ready.</summary>
     public LockServiceTestHost()
         : this(new Dictionary<string, string?>()) { }
 
     /// <summary>Starts the service with other settings. It is protected because xUnit allows a fixture only one public constructor.</summary>
     /// <param name="settings">The service's settings by their full keys, such as <c>LockService:MaxWaiters</c>.</param>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is unknown or invalid.</exception>
+    /// <exception cref="TimeoutException">The service was not ready after a minute, for example because its ZooKeeper is unreachable.</exception>
     protected LockServiceTestHost(IReadOnlyDictionary<string, string?> settings)
     {
-        WebApplicationBuilder builder = ServiceDefaults.CreateBuilder(s_arguments);
-        IList<IConfigurationSource> sources = builder.Configuration.Sources;
-        foreach (IConfigurationSource source in sources.Where(IsOfApplication).ToArray())
-        {
-            sources.Remove(source);
-        }
-
-        builder.Configuration.AddInMemoryCollection(settings);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
-        _app = Program.Build(builder, args: []);
+        _app = ServerLoadContext.BuildServer(settings);
 
         // On the thread pool, because a test framework's synchronization context may have no thread to spare.
         Task.Run(StartAsync).GetAwaiter().GetResult();
@@ -79,14 +62,12 @@ public class LockServiceTestHost : IDisposable, IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
-    private static bool IsOfApplication(IConfigurationSource source) =>
-        source is EnvironmentVariablesConfigurationSource or FileConfigurationSource;
-
     private async Task StartAsync()
     {
         try
         {
             await _app.StartAsync().ConfigureAwait(false);
+            await WaitUntilReadyAsync().ConfigureAwait(false);
         }
         catch
         {
@@ -95,11 +76,19 @@ public class LockServiceTestHost : IDisposable, IAsyncDisposable
         }
     }
 
-    /// <summary>The default lifetime would intercept Ctrl+C and SIGTERM, which are meant for the test runner.</summary>
-    private sealed class NoSignals : IHostLifetime
+    /// <summary>The service listens before its store has started, so a test's first health check could otherwise fail.</summary>
+    private async Task WaitUntilReadyAsync()
     {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        HealthCheckService health = _app.Services.GetRequiredService<HealthCheckService>();
+        long start = TimeProvider.System.GetTimestamp();
+        while (await health.CheckHealthAsync().ConfigureAwait(false) is { Status: HealthStatus.Unhealthy } report)
+        {
+            if (TimeProvider.System.GetElapsedTime(start) > s_maxStartTime)
+            {
+                throw new TimeoutException($"LockService did not become ready. {report.Entries.Values.First().Description}");
+            }
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System).ConfigureAwait(false);
+        }
     }
 }

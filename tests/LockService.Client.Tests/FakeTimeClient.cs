@@ -1,5 +1,6 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
+using LockService.Client.Workers;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -16,23 +17,24 @@ internal sealed class FakeTimeClient : IAsyncDisposable
         _calls = new ServiceCaller(options, Clock, Logger);
         var events = new EventStream(_calls, Clock);
         _leases = new LeaseService(_calls, events, options.RetryTimeout, Clock, Logger);
-        Locks = new Locks(_calls, _leases, events, options.Owner);
-        Counters = new Counters(_calls);
-        Transactions = new Transactions(_leases);
-        Queues = new Queues(_leases, events, Clock, Logger, options);
+        var context = new ClientContext(_calls, _leases, events, Clock, Logger, options.Owner, MessageJson.Default);
+        Locks = new LockClient(context);
+        Counters = new CounterClient(context);
+        Transactions = new TransactionClient(context);
+        Queues = new QueueClient(context);
     }
 
     internal FakeTimeProvider Clock { get; } = new();
 
     internal FakeLogger Logger { get; } = new();
 
-    internal Locks Locks { get; }
+    internal LockClient Locks { get; }
 
-    internal Counters Counters { get; }
+    internal CounterClient Counters { get; }
 
-    internal Transactions Transactions { get; }
+    internal TransactionClient Transactions { get; }
 
-    internal Queues Queues { get; }
+    internal QueueClient Queues { get; }
 
     public async ValueTask DisposeAsync()
     {

@@ -111,7 +111,8 @@ public sealed class LeasedWorkTests(ServiceFixture service) : IClassFixture<Serv
         Assert.Null((await _client.Elections.GetAsync(_name)).Leader);
     }
 
-    private sealed class FailingLeader(Elections elections, string name, ChannelReader<Exception> failures) : LeaderService(elections, name)
+    private sealed class FailingLeader(ElectionClient elections, string name, ChannelReader<Exception> failures)
+        : LeaderService(elections, name)
     {
         internal bool HasLed { get; private set; }
 

@@ -43,7 +43,7 @@ public sealed class RateLimitingMiddlewareTests(ServiceFixture service) : IClass
                 limiter.RejectionStatusCode = StatusCodes.Status429TooManyRequests;
                 limiter.AddPolicy("per-address", context =>
                 {
-                    RateLimits limits = context.RequestServices.GetRequiredService<RateLimits>();
+                    RateLimitClient limits = context.RequestServices.GetRequiredService<RateLimitClient>();
                     var options = new DistributedRateLimiterOptions { PermitLimit = 5, Window = TimeSpan.FromMinutes(1) };
                     return RateLimitPartition.Get($"login/{context.Connection.RemoteIpAddress}", name => new DistributedRateLimiter(
                         limits,

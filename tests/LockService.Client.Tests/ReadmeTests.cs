@@ -1,10 +1,14 @@
 using System.Text.RegularExpressions;
+using LockService.Contracts;
 using LockService.Contracts.Counters;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Moq;
+using NSubstitute;
+using NSubstitute.Extensions;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -19,12 +23,12 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
 
-        builder.Services.AddLockService();
+        builder.Services.AddLockService(builder.Configuration.GetSection("LockService"));
         builder.Services.AddHostedService<Cleanup>();
-        builder.Services.AddHostedService<MailConsumer>();
+        builder.Services.AddQueueConsumer<Mail, MailHandler>("emails", new ConsumerOptions { Concurrency = 4 });
         builder.Services.AddHealthChecks().AddCheck<LockServiceHealthCheck>("lockservice");
 
-        builder.Services.Configure<LockServiceOptions>(options => options.Url = service.Address);
+        builder.Configuration["LockService:Url"] = $"{service.Address}";
         await using ServiceProvider services = builder.Services.BuildServiceProvider();
         Assert.Single(services.GetServices<IHostedService>().OfType<Cleanup>());
         HealthCheckService health = services.GetRequiredService<HealthCheckService>();
@@ -115,15 +119,17 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
             .Build();
         var seen = new SeenHosts();
         var builder = new ServiceCollection();
-        builder.Configure<LockServiceOptions>(settings.GetSection("LockService"));
-        builder.AddLockService().AddHttpClient(LockServiceRegistration.HttpClientName).AddHttpMessageHandler(() => seen);
+        builder
+            .AddLockService(settings.GetSection("LockService"))
+            .AddHttpClient(LockServiceRegistration.HttpClientName)
+            .AddHttpMessageHandler(() => seen);
         await using ServiceProvider services = builder.BuildServiceProvider();
 
         // A list is not routed by resource, so it tries the URLs in their configured order.
-        Assert.Empty(await services.GetRequiredService<Locks>().ListAsync("configured").ToListAsync());
-        await using LockHandle held = await services.GetRequiredService<Locks>().AcquireAsync("configured");
+        Assert.Empty(await services.GetRequiredService<LockClient>().ListAsync("configured").ToListAsync());
+        await using LockHandle held = await services.GetRequiredService<LockClient>().AcquireAsync("configured");
 
-        Assert.Equal("billing-7", Assert.Single((await services.GetRequiredService<Locks>().GetAsync("configured")).Holders).Owner);
+        Assert.Equal("billing-7", Assert.Single((await services.GetRequiredService<LockClient>().GetAsync("configured")).Holders).Owner);
         Assert.Equal([1, service.Address.Port], seen.Ports.Take(2));
     }
 
@@ -139,12 +145,61 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
     }
 
     [Fact]
+    public async Task Moq_replaces_a_lock_and_a_counter()
+    {
+        var locks = new Mock<LockClient> { CallBase = true };
+        locks
+            .Setup(l => l.AcquireAsync("report", It.IsAny<LockOptions>(), It.IsAny<CancellationToken>()))
+            .ReturnsAsync(() => new LockHandle("report", fencingToken: 7));
+        var counters = new Mock<CounterClient>();
+        counters
+            .Setup(c => c.IncrementAsync("invoices", It.IsAny<CancellationToken>()))
+            .ReturnsAsync(new IncrementReply("invoices", Value: 42, Previous: 41));
+
+        Assert.Equal(7, await locks.Object.WithLockAsync("report", (handle, _) => Task.FromResult(handle.FencingToken)));
+        Assert.Equal(42, (await counters.Object.IncrementAsync("invoices")).Value);
+    }
+
+    [Fact]
+    public async Task NSubstitute_replaces_a_lock_and_a_queue()
+    {
+        var locks = Substitute.ForPartsOf<LockClient>();
+        locks
+            .Configure()
+            .AcquireAsync("report", Arg.Any<LockOptions>(), Arg.Any<CancellationToken>())
+            .Returns(_ => new LockHandle("report", fencingToken: 7));
+        var queues = Substitute.For<QueueClient>();
+        queues.EnqueueAsync("emails", Arg.Any<Mail>(), Arg.Any<CancellationToken>()).Returns(new EnqueueResult("id-1", IsDuplicate: false));
+
+        Assert.Equal(7, await locks.WithLockAsync("report", (handle, _) => Task.FromResult(handle.FencingToken)));
+        Assert.Equal("id-1", (await queues.EnqueueAsync("emails", new Mail("ada"))).MessageId);
+    }
+
+    [Fact]
+    public async Task Values_for_tests_need_no_service()
+    {
+        var held = new LockServiceException(new Problem { Code = "lock-held", Status = 409 });
+        var message = new QueueMessage<Mail>("id-1", new Mail("ada@example.com")) { DeliveryCount = 2 };
+        var permit = new PermitHandle(permits: 1, fencingToken: 7);
+        var leadership = new LeadershipHandle(term: 7);
+
+        await new MailHandler().HandleAsync(message, leadership.Lost);
+        await permit.DisposeAsync();
+
+        Assert.False(held.IsTransient);
+        Assert.False(permit.IsHeld);
+        Assert.True(leadership.IsHeld);
+    }
+
+    [Fact]
     public async Task The_examples_of_the_readme_are_those_of_these_tests()
     {
         string readme = await File.ReadAllTextAsync(Repository.File("src/LockService.Client/README.md"));
         string tests = CodeText.WithoutLayout(
             await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/ReadmeTests.cs"))
                 + await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/TestHostTests.cs"))
+                + await File.ReadAllTextAsync(Repository.File("examples/aspnetcore/Shop/Program.cs"))
+                + await File.ReadAllTextAsync(Repository.File("examples/aspnetcore/Shop.Tests/ShopTests.cs"))
         );
 
         string[] examples =
@@ -166,7 +221,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         LeadershipHandle rival = await observer.Elections.CampaignAsync("cleanup", new CampaignOptions { Candidate = "rival" });
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLockService(options => (options.Url, options.RetryTimeout) = (service.Address, retryTimeout));
-        builder.Services.AddHostedService<Cleanup>().AddHostedService<MailConsumer>();
+        builder.Services.AddHostedService<Cleanup>().AddQueueConsumer<Mail, MailHandler>("emails");
         using IHost host = builder.Build();
         await host.StartAsync();
         await Eventually.TrueAsync("the host stands by", async () => (await observer.Elections.GetAsync("cleanup")).Candidates.Count == 1);
@@ -186,7 +241,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         await host.StopAsync();
     }
 
-    private sealed class Cleanup(Elections elections) : LeaderService(elections, "cleanup")
+    private sealed class Cleanup(ElectionClient elections) : LeaderService(elections, "cleanup")
     {
         protected override async Task ExecuteAsLeaderAsync(LeadershipHandle leadership, CancellationToken cancellationToken)
         {
@@ -198,14 +253,11 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         }
     }
 
-    private sealed record Mail(string To);
+    public sealed record Mail(string To);
 
-    private sealed class MailConsumer(Queues queues) : BackgroundService
+    private sealed class MailHandler : IQueueMessageHandler<Mail>
     {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-            queues.ConsumeAsync<Mail>("emails", SendAsync, new ConsumerOptions { Concurrency = 4 }, stoppingToken);
-
-        private static async Task SendAsync(QueueMessage<Mail> message, CancellationToken cancellationToken)
+        public async Task HandleAsync(QueueMessage<Mail> message, CancellationToken cancellationToken)
         {
             // A handler that hangs keeps its message, so limit its time.
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -214,7 +266,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         }
     }
 
-    private sealed class ReportWriter(Locks locks)
+    private sealed class ReportWriter(LockClient locks)
     {
         internal async Task<string> WriteAsync()
         {
@@ -224,13 +276,19 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         }
     }
 
-    private sealed class FakeLocks(LockHandle handle) : Locks
+    private sealed class FakeLocks(LockHandle handle) : LockClient
     {
         public override Task<LockHandle> AcquireAsync(
             string name,
             LockOptions? options = null,
             CancellationToken cancellationToken = default
         ) => Task.FromResult(handle);
+
+        public override Task<LockHandle?> TryAcquireAsync(
+            string name,
+            LockOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => Task.FromResult<LockHandle?>(handle);
     }
 
     private sealed class SeenHosts : DelegatingHandler

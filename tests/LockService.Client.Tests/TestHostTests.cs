@@ -1,3 +1,4 @@
+using System.Runtime.Loader;
 using LockService.TestHost;
 using Microsoft.Extensions.Options;
 using Xunit;
@@ -30,6 +31,20 @@ public sealed class TestHostTests(LockServiceTestHost service) : IClassFixture<L
         await other.DisposeAsync();
 
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(other.Url));
+    }
+
+    [Fact]
+    public async Task Service_uses_its_own_copies_of_its_packages_and_shares_the_framework()
+    {
+        using var http = new HttpClient { BaseAddress = service.Url };
+        await http.GetStringAsync("/swagger/index.html");
+
+        AssemblyLoadContext server = Assert.Single(AssemblyLoadContext.All, context => context.Name == "LockService");
+        string?[] loaded = [.. server.Assemblies.Select(assembly => assembly.GetName().Name)];
+
+        Assert.Contains("Microsoft.OpenApi", loaded);
+        Assert.Contains("LockService.Contracts", loaded);
+        Assert.DoesNotContain("System.Diagnostics.DiagnosticSource", loaded);
     }
 
     [Fact]

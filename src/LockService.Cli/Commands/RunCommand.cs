@@ -39,7 +39,7 @@ internal static class RunCommand
     private static Task<int> RunAsync(CommandContext context)
     {
         string name = context.Get(s_name);
-        Locks locks = context.Client.Locks;
+        LockClient locks = context.Client.Locks;
         var options = new LockOptions
         {
             Ttl = context.Get(CommonOptions.Ttl).Time,

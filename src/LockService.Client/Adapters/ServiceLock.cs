@@ -5,7 +5,7 @@ using Medallion.Threading;
 namespace LockService.Client.Adapters;
 
 /// <summary>Adapts an exclusive lock to the DistributedLock library.</summary>
-internal sealed class ServiceLock(Locks locks, string name, TimeSpan ttl) : IDistributedLock
+internal sealed class ServiceLock(LockClient locks, string name, TimeSpan ttl) : IDistributedLock
 {
     public string Name { get; } = SafeName.Of(name);
 
@@ -33,7 +33,7 @@ internal sealed class ServiceLock(Locks locks, string name, TimeSpan ttl) : IDis
 }
 
 /// <summary>Adapts a lock with shared and exclusive modes to the DistributedLock library.</summary>
-internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan ttl) : IDistributedReaderWriterLock
+internal sealed class ServiceReaderWriterLock(LockClient locks, string name, TimeSpan ttl) : IDistributedReaderWriterLock
 {
     public string Name { get; } = SafeName.Of(name);
 
@@ -92,7 +92,7 @@ internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan
 }
 
 /// <summary>Adapts a semaphore to the DistributedLock library. All users of a semaphore must pass the same count.</summary>
-internal sealed class ServiceSemaphore(Semaphores semaphores, string name, int maxCount, TimeSpan ttl) : IDistributedSemaphore
+internal sealed class ServiceSemaphore(SemaphoreClient semaphores, string name, int maxCount, TimeSpan ttl) : IDistributedSemaphore
 {
     public string Name { get; } = SafeName.Of(name);
 

@@ -45,6 +45,15 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
         }
     }
 
+    /// <summary>Returns a target for every instance, including those that have failed.</summary>
+    internal Target[] SelectAll()
+    {
+        lock (_gate)
+        {
+            return [.. all.Select(instance => new Target(instance, _generation))];
+        }
+    }
+
     /// <summary>Appends a path such as <c>/v1/locks</c> to a base URL, which may have a path of its own.</summary>
     internal static Uri Resolve(Uri instance, string path) => new($"{Describe(instance).TrimEnd('/')}{path}");
 

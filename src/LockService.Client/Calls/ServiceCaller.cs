@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using LockService.Contracts;
+using LockService.Contracts.Service;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Client.Calls;
@@ -136,6 +137,36 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             _instances.ClearDeadline(target);
         }
+    }
+
+    /// <inheritdoc cref="LockServiceClient.PingAsync"/>
+    internal async Task PingAsync(CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, typeof(LockServiceClient));
+        var pending = _instances.SelectAll().ToDictionary(target => FindProblemAsync(target, cancellationToken));
+        Dictionary<Target, Problem> problems = [];
+        while (pending.Count > 0)
+        {
+            Task<Problem?> finished = await Task.WhenAny(pending.Keys).ConfigureAwait(false);
+            Problem? problem = await finished.ConfigureAwait(false);
+            if (problem is null)
+            {
+                // The slower requests continue, because cancelling them would close their connections.
+                return;
+            }
+
+            problems.Add(pending[finished], problem);
+            pending.Remove(finished);
+        }
+
+        // A recorded failure replaces all connections, so it must not happen on every check while another instance is healthy.
+        foreach (Target target in problems.Keys.Where(target => LockServiceException.IsTransientProblem(problems[target])))
+        {
+            _instances.RecordFailure(target);
+        }
+
+        // A permanent error, such as a wrong key, says more than another instance's outage.
+        throw new LockServiceException(problems.Values.MinBy(LockServiceException.IsTransientProblem)!);
     }
 
     /// <summary>Sends a request and parses its response.</summary>
@@ -431,6 +462,32 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             hasStartedSending = true;
             timeout.Restart(maxSilence);
+        }
+    }
+
+    /// <summary>Returns null if the instance is ready and accepts the credentials.</summary>
+    private async Task<Problem?> FindProblemAsync(Target target, CancellationToken cancellationToken)
+    {
+        using var timeout = new InactivityTimeout(cancellationToken);
+        timeout.Restart(MaxSilence);
+        try
+        {
+            using HttpRequestMessage request = Call.Get("/readyz?authenticate=true").ToRequest(target.Instance, onSending: () => { });
+            using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
+
+            // Parsing rejects a 200 from something else, such as a proxy's login page.
+            _ = CallResult.Of(target.Instance, response, body, sentAt: 0).Read<ProbeReply>();
+            return null;
+        }
+        catch (LockServiceException e)
+        {
+            return e.Problem;
+        }
+        catch (Exception e) when (IsNetworkFailure(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return Unreachable(target.Instance, e);
         }
     }
 

@@ -119,7 +119,7 @@ public sealed class DistributedLockTests : IClassFixture<ServiceFixture>, IAsync
         var locks = new DistributedLockProvider(_services.GetRequiredService<LockServiceClient>(), TimeSpan.FromSeconds(1));
         await using IDistributedSynchronizationHandle held = await locks.CreateLock("lost").AcquireAsync();
 
-        await _services.GetRequiredService<Locks>().ForceReleaseAsync("lost");
+        await _services.GetRequiredService<LockClient>().ForceReleaseAsync("lost");
 
         await Eventually.TrueAsync("the token fires", () => held.HandleLostToken.IsCancellationRequested);
     }

@@ -1,0 +1,118 @@
+using System.Runtime.CompilerServices;
+using LockService.Client.Calls;
+using LockService.Contracts.Queues;
+
+namespace LockService.Client;
+
+/// <summary>Inspects and manages the messages in queues, without leasing them.</summary>
+public class QueueMessageClient
+{
+    private readonly ClientContext? _context;
+
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
+    protected QueueMessageClient() { }
+
+    internal QueueMessageClient(ClientContext context) => _context = context;
+
+    /// <summary>Lists the messages in one state, by priority and age.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="state"><c>ready</c>, <c>delayed</c>, <c>leased</c> or <c>dead</c>.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual IAsyncEnumerable<QueueMessageReply> ListAsync(
+        string queue,
+        string state = "ready",
+        CancellationToken cancellationToken = default
+    ) =>
+        Context()
+            .Calls.ListAsync<QueueMessagesReply, QueueMessageReply>(
+                ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/messages", ("state", state)),
+                prefix: null,
+                page => new(page.Items, page.Next),
+                cancellationToken
+            );
+
+    /// <summary>Reads a message with its recent deliveries, or returns null if it does not exist.</summary>
+    public virtual async Task<QueueMessageReply?> GetAsync(string queue, string messageId, CancellationToken cancellationToken = default)
+    {
+        CallResult result = await Context().Calls.SendAsync(Call.Get(PathOf(queue, messageId)), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(QueueErrorCodes.MessageNotFound) ? result.Read<QueueMessageReply>() : null;
+    }
+
+    /// <summary>Changes the delivery time or the priority of a message or a dead letter.</summary>
+    /// <returns>The changed message; null if a consumer has already acknowledged it since the change.</returns>
+    /// <exception cref="LockServiceException">The message does not exist or is leased, or the request failed.</exception>
+    public virtual async Task<QueueMessageReply?> ChangeAsync(
+        string queue,
+        string messageId,
+        ChangeMessageRequest change,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Call call = Call.Post(ResourcePath.WithQuery(PathOf(queue, messageId), ("reason", reason)), change) with
+        {
+            Method = HttpMethod.Patch,
+        };
+        CallResult result = await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
+        return result.Body.Length == 0 ? null : result.Read<QueueMessageReply>();
+    }
+
+    /// <summary>Deletes a message.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="messageId">The message's id.</param>
+    /// <param name="force">Whether to delete the message even if it is leased. Its consumer's acknowledgement then fails.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="LockServiceException">The message does not exist or is leased, or the request failed.</exception>
+    public virtual async Task RemoveAsync(
+        string queue,
+        string messageId,
+        bool force = false,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        string path = ResourcePath.WithQuery(PathOf(queue, messageId), ("force", force ? "true" : null), ("reason", reason));
+        (await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+    }
+
+    /// <summary>Deletes all messages in one state. Leased messages are kept.</summary>
+    /// <returns>The number of deleted messages.</returns>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
+    public virtual async Task<long> PurgeAsync(
+        string queue,
+        PurgedState state,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/purge", ("reason", reason));
+        return (
+            await Context().Calls.SendAsync(Call.Post(path, new PurgeRequest { State = state }), cancellationToken).ConfigureAwait(false)
+        )
+            .Read<PurgeReply>()
+            .Purged;
+    }
+
+    /// <summary>Moves dead letters back into the queue and resets their delivery counts.</summary>
+    /// <returns>The number of moved messages.</returns>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
+    public virtual async Task<long> RedriveAsync(
+        string queue,
+        RedriveRequest? which = null,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/redrive", ("reason", reason));
+        return (await Context().Calls.SendAsync(Call.Post(path, which ?? new RedriveRequest()), cancellationToken).ConfigureAwait(false))
+            .Read<RedriveReply>()
+            .Redriven;
+    }
+
+    private static string PathOf(string queue, string messageId) =>
+        $"{ResourcePath.Of("queues", queue)}/messages/{Uri.EscapeDataString(messageId)}";
+
+    private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Client.Settings;
+
+/// <summary>Reads <see cref="LockServiceOptions"/> from a configuration section. A missing or empty value leaves its option unchanged.</summary>
+/// <remarks>
+/// The framework's binder needs reflection or cannot bind the options that are objects. It also cannot read a list from <c>Url</c>, which
+/// lets one later source, such as a test, replace all URLs of an earlier one.
+/// </remarks>
+internal static class OptionsBinder
+{
+    /// <exception cref="OptionsValidationException">A value cannot be parsed.</exception>
+    internal static void Bind(IConfigurationSection section, LockServiceOptions options)
+    {
+        Uri[] otherUrls = UrlsIn(section.GetSection(nameof(options.OtherUrls)));
+        if (UrlsIn(section.GetSection(nameof(options.Url))) is [var first, .. var rest])
+        {
+            options.Url = first;
+            options.OtherUrls = [.. rest, .. otherUrls];
+        }
+        else if (otherUrls.Length > 0)
+        {
+            options.OtherUrls = otherUrls;
+        }
+
+        options.Key = Text(nameof(options.Key)) ?? options.Key;
+        options.KeyFile = Text(nameof(options.KeyFile)) ?? options.KeyFile;
+        options.ClientCertificateFile = Text(nameof(options.ClientCertificateFile)) ?? options.ClientCertificateFile;
+        options.ClientKeyFile = Text(nameof(options.ClientKeyFile)) ?? options.ClientKeyFile;
+        options.CaFile = Text(nameof(options.CaFile)) ?? options.CaFile;
+        options.Owner = Text(nameof(options.Owner)) ?? options.Owner;
+        options.RetryTimeout = DurationIn(section.GetSection(nameof(options.RetryTimeout))) ?? options.RetryTimeout;
+
+        string? Text(string key) => section[key] is { Length: > 0 } text ? text : null;
+    }
+
+    /// <summary>Reads a comma-separated list, or else an array.</summary>
+    private static Uri[] UrlsIn(IConfigurationSection setting)
+    {
+        if (string.IsNullOrEmpty(setting.Value))
+        {
+            return [.. setting.GetChildren().SelectMany(UrlsIn)];
+        }
+
+        return [.. LockServiceOptions.SplitUrls(setting.Value).Select(Parse)];
+
+        Uri Parse(string text) =>
+            Uri.TryCreate(text, UriKind.Absolute, out Uri? url) ? url : throw Invalid(setting, "a URL such as http://locks:8080");
+    }
+
+    private static TimeSpan? DurationIn(IConfigurationSection setting)
+    {
+        if (string.IsNullOrEmpty(setting.Value))
+        {
+            return null;
+        }
+
+        return TimeSpan.TryParse(setting.Value, CultureInfo.InvariantCulture, out TimeSpan duration)
+            ? duration
+            : throw Invalid(setting, "a duration such as 00:00:30");
+    }
+
+    private static OptionsValidationException Invalid(IConfigurationSection setting, string expected) =>
+        new(Options.DefaultName, typeof(LockServiceOptions), [$"The setting {setting.Path} must be {expected}, but is '{setting.Value}'."]);
+}
