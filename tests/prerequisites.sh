@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the integration tests need in addition to the .NET SDK. tests/run.sh calls it; it does nothing when all is present.
 #
-#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine, and --deploy the container and Kubernetes tools
+#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine and current runtimes, and --deploy the container and Kubernetes tools
 #
 # Debian packages are installed system-wide, which needs root or sudo. Programs that Debian 12 lacks go into artifacts/.
 set -euo pipefail
@@ -116,7 +116,15 @@ fetch_zookeeper() (
 
 case ${1:-} in
   '') install_packages "$packages" ;;
-  --long) install_packages "$packages$long_packages" ;;
+  --long)
+    install_packages "$packages$long_packages"
+    install_conda runtimes/go go go-nocgo
+    install_conda runtimes/jdk21 java openjdk=21
+    install_conda runtimes/jdk java openjdk
+    install_conda runtimes/node node nodejs
+    install_conda runtimes/deno deno deno
+    install_conda runtimes/python python3 python httpx pytest
+    ;;
   --deploy)
     install_packages "$packages$deploy_packages"
     install_conda deploy-tools kubectl \

@@ -6,7 +6,8 @@ set -uo pipefail
 usage() {
   cat >&2 <<'END'
 Usage: tests/run.sh              the integration tier (Category=Integration)
-       tests/run.sh --long       all tiers, including the exhaustive and load tests (Category=Long); takes hours
+       tests/run.sh --long       all tiers, including the exhaustive and load tests (Category=Long), and the libraries
+                                 on current runtimes; needs micromamba, and takes hours
        tests/run.sh --deploy     image, Compose, Kubernetes, Debian package and rolling updates; needs root and micromamba
        tests/run.sh --faults [--minutes N] [--operations N] [--seed S] [--store zookeeper|embedded] [--controls]
                                  the fault suite, for N minutes (default 20) on each store, or until N operations are done;
@@ -193,6 +194,24 @@ export -f test_suite
 export mode configuration filter results hang_timeout jars threads faults
 # shellcheck disable=SC2016 # The inner shell expands $1.
 xargs -r -n 1 -P 3 bash -c 'test_suite "$1"' - <<< "$suites" || status=1
+
+# test_on_runtime RUNTIME LANGUAGE: repeats one library's tests and its conformance run on a runtime from tests/prerequisites.sh.
+test_on_runtime() (
+  runtime=$PWD/artifacts/runtimes/$1
+  export PATH=$runtime/bin:$PATH
+  case $2 in
+    Java) export JAVA_HOME=$runtime/lib/jvm ;;
+    Python) export LOCKSERVICE_TEST_PYTHON=$runtime/bin/python3 ;;
+  esac
+  filter="(FullyQualifiedName~$2ClientTests|FullyQualifiedName~_$2_client)&Category!=Long"
+  test_suite "$integration.Interop" "Runtime.$1"
+)
+
+if [[ $mode == long ]]; then
+  for pair in go:Go jdk21:Java jdk:Java node:TypeScript python:Python; do
+    test_on_runtime "${pair%:*}" "${pair#*:}" || status=1
+  done
+fi
 
 cat "$reports"/{lockctl,faults,faults-embedded,kills,controls,simulation-controls,deploy}.txt 2> /dev/null
 exit "$status"

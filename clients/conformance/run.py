@@ -91,7 +91,7 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
     service = Service(scenario.get("instances", 1), scenario.get("script", []), real, scenario.get("basePath", ""), resource)
     directory = tempfile.TemporaryDirectory()
     key_file = Path(directory.name, "key")
-    options = {"urls": service.urls[::-1] if scenario.get("reverseUrls") else service.urls, **scenario.get("open", {})}
+    options: dict[str, Any] = {"urls": service.urls[::-1] if scenario.get("reverseUrls") else service.urls, **scenario.get("open", {})}
     if "keyInFile" in scenario:
         key_file.write_text(f"{scenario['keyInFile']}\n")
         options["keyFile"] = str(key_file)
