@@ -71,6 +71,36 @@ public sealed class CallRoundTripTests
             Assert.Equal((2, 2), (Median(acquires), Median(releases)));
         });
 
+    /// <summary>An instance that has not seen the lock first tries to create it.</summary>
+    [Fact]
+    public Task Rejected_acquire_takes_two_round_trips_and_three_at_an_instance_that_has_not_seen_the_lock() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            List<int> atGrantor = [];
+            List<int> firstAtOther = [];
+            List<int> againAtOther = [];
+            int keys = 0;
+            for (int i = 0; i < 11; i++)
+            {
+                await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync($"l-{i}", s_waiting, default));
+                atGrantor.Add(await CountRejectionAsync(instances[0], $"l-{i}"));
+                firstAtOther.Add(await CountRejectionAsync(instances[1], $"l-{i}"));
+                againAtOther.Add(await CountRejectionAsync(instances[1], $"l-{i}"));
+            }
+
+            Assert.Equal((2, 3, 2), (Median(atGrantor), Median(firstAtOther), Median(againAtOther)));
+
+            async Task<int> CountRejectionAsync(Coordination instance, string name)
+            {
+                keys++;
+                var options = new AcquireOptions { Owner = "standby", Key = TestKeys.Request($"key-{keys}") };
+                TimeSpan began = cluster.Now;
+                Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync(name, options, default));
+                return RoundTripsSince(cluster, began);
+            }
+        });
+
     /// <summary>The round trip is longer than the time for which an acquire waits for a release at its own instance.</summary>
     [Fact]
     public Task Acquire_does_not_write_from_a_cached_holder_that_has_released_elsewhere() =>

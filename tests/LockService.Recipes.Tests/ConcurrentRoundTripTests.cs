@@ -23,14 +23,8 @@ public sealed class ConcurrentRoundTripTests
             Assert.True(counts.All(call => call.Average() <= Needed(call.Key) + 0.2), means);
         });
 
-    /// <summary>A lock's description reads its document and then its leases. A rejection also checks for an idempotency record.</summary>
-    private static int Needed(string call) =>
-        call switch
-        {
-            "read lock" => 2,
-            "rejected acquire" => 3,
-            _ => 1,
-        };
+    /// <summary>A lock's description reads its document and then its leases. A rejection includes that description.</summary>
+    private static int Needed(string call) => call is "read lock" or "rejected acquire" ? 2 : 1;
 
     /// <summary>Runs each workload in turn with three clients, and returns the round trips of every call after the first cycles.</summary>
     private static async Task<ILookup<string, double>> MeasureAsync(VirtualCluster cluster, params Func<Client, Task>[] workloads)

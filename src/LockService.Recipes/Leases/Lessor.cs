@@ -104,7 +104,9 @@ internal sealed class Lessor(
             {
                 LeaseGrant? grant = await renewer.ReplayAsync(resource.Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
                 return grant is null ? (new AcquireResult.Ended(), false) : (new AcquireResult.Granted(grant), true);
-            }
+            },
+            // A rejection reads the record together with the holders' leases, except for a bridged lock.
+            provesNoRecord: result => result is AcquireResult.Held && bridged is null
         );
     }
 

@@ -26,7 +26,10 @@ namespace LockService.Store.Idempotency;
 /// </item>
 /// <item>Check the record budget and execute the request. The record is created in the same transaction as the effect.</item>
 /// <item>If the transaction fails because the record exists, a duplicate was applied first. Read the record and replay it.</item>
-/// <item>If the request is rejected for another reason, the cause may be a duplicate's effect. Sync and look up the record again.</item>
+/// <item>
+/// If the request is rejected for another reason, the cause may be a duplicate's effect. Sync and look up the record again, unless the
+/// request has already done that lookup as part of a read of its own.
+/// </item>
 /// </list>
 /// <para>
 /// Only effects are recorded, so a rejected request may be retried with the same key. Unknown outcomes need no handling here: of all
@@ -64,7 +67,7 @@ internal sealed class IdempotentRequests(
     internal static string PathOf(string root) => RecordTotals.PathOf(root);
 
     /// <summary>Executes a request whose recorded outcome can be replayed without further reads or writes.</summary>
-    /// <inheritdoc cref="RunAsync{T}(KeyedRequest, Func{IdempotencyRecord, Deadline, Task{T}}, Func{StoredOutcome, Deadline, Task{ValueTuple{T, bool}}})"/>
+    /// <inheritdoc cref="RunAsync{T}(KeyedRequest, Func{IdempotencyRecord, Deadline, Task{T}}, Func{StoredOutcome, Deadline, Task{ValueTuple{T, bool}}}, Predicate{T})"/>
     internal Task<T> RunAsync<T>(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, T> replay) =>
         key is null ? attempt(null, NewDeadline()) : RunAsync(key, attempt, (outcome, _) => Task.FromResult((replay(outcome), true)));
 
@@ -78,14 +81,19 @@ internal sealed class IdempotentRequests(
     /// Builds the result from a recorded outcome. It also returns whether the outcome still holds, which is false if, for example, the
     /// recorded lease has expired.
     /// </param>
+    /// <param name="provesNoRecord">
+    /// Whether a result is a rejection for which the attempt has found the record missing, in a read that followed the linearizable read of
+    /// the state that caused the rejection. The record is then not read again. By default, no result is.
+    /// </param>
     /// <exception cref="IdempotencyInProgressException">This instance is still serving a request with the same key.</exception>
     /// <exception cref="IdempotencyMismatchException">The key was used for a different request.</exception>
     /// <exception cref="QuotaExceededException">The budget for idempotency records is exhausted.</exception>
     internal Task<T> RunAsync<T>(
         KeyedRequest? key,
         Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
-        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay
-    ) => key is null ? attempt(null, NewDeadline()) : RunKeyedAsync(key, attempt, replay);
+        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay,
+        Predicate<T>? provesNoRecord = null
+    ) => key is null ? attempt(null, NewDeadline()) : RunKeyedAsync(key, attempt, replay, provesNoRecord);
 
     /// <summary>
     /// Runs an attempt that may wait before its write, and reads the record at the same time. If the record exists, the wait is cancelled,
@@ -147,7 +155,8 @@ internal sealed class IdempotentRequests(
     private async Task<T> RunKeyedAsync<T>(
         KeyedRequest key,
         Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
-        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay
+        Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay,
+        Predicate<T>? provesNoRecord
     )
     {
         await EnterAsync(key.Digest);
@@ -164,6 +173,11 @@ internal sealed class IdempotentRequests(
                     await quotas.CheckRecordCapacityAsync();
                     T result = await AttemptAsync(attempt, record, deadline);
                     if (record.IsDone && !record.WasFound)
+                    {
+                        return result;
+                    }
+
+                    if (provesNoRecord?.Invoke(result) == true)
                     {
                         return result;
                     }

@@ -60,21 +60,36 @@ internal sealed class LeaseReader(
         CancellationToken cancellationToken
     )
     {
-        (LeaseResource Resource, Holder Holder)[] holders =
-        [
-            .. documents.SelectMany(entry => entry.Document.Holders.Take(MaxListedHolders).Select(holder => (entry.Resource, holder))),
-        ];
-        ILookup<string, SeenHolder> leases = holders
-            .Zip(await znodes.ReadAsync([.. holders.Select(entry => entry.Resource.Child(entry.Holder.Node))], cancellationToken))
-            .ToLookup(pair => pair.First.Resource.Name, pair => new SeenHolder(pair.First.Holder, pair.Second));
+        string[] paths = [.. documents.SelectMany(entry => ListedLeasePaths(entry.Resource, entry.Document))];
+        NodeData?[] nodes = await znodes.ReadNodesAsync(paths, cancellationToken);
+        LeaseRecord?[] leases = znodes.ParseAndTrack(paths, nodes);
+        ILookup<string, LeaseRecord?> byResource = paths
+            .Zip(leases)
+            .ToLookup(pair => LeaseResource.PathOf(pair.First), pair => pair.Second);
         return await Task.WhenAll(
             documents.Select(entry =>
-            {
-                LeaseResourceState state = Describe(entry.Resource, entry.Document, [.. leases[entry.Resource.Name]], withWaiters);
-                return addExternalHolders(entry.Resource, entry.Document, state, cancellationToken);
-            })
+                DescribeAsync(entry.Resource, entry.Document, byResource[entry.Resource.Path], withWaiters, cancellationToken)
+            )
         );
     }
+
+    /// <summary>Builds a resource's state from the leases that the caller has read at its <see cref="ListedLeasePaths"/>.</summary>
+    internal Task<LeaseResourceState> DescribeAsync(
+        LeaseResource resource,
+        LeaseDocument document,
+        IEnumerable<LeaseRecord?> leases,
+        bool withWaiters,
+        CancellationToken cancellationToken
+    )
+    {
+        SeenHolder[] holders = [.. document.Holders.Zip(leases, (holder, lease) => new SeenHolder(holder, lease))];
+        LeaseResourceState state = Describe(resource, document, holders, withWaiters);
+        return addExternalHolders(resource, document, state, cancellationToken);
+    }
+
+    /// <summary>The znodes of the holders that a resource's state lists, in the document's order.</summary>
+    internal static string[] ListedLeasePaths(LeaseResource resource, LeaseDocument document) =>
+        [.. resource.HolderPaths(document).Take(MaxListedHolders)];
 
     /// <summary>Whether the fencing token belongs to a current holder. Linearizable.</summary>
     internal async Task<bool> IsTokenOfHolderAsync(LeaseResource resource, long token, CancellationToken cancellationToken)

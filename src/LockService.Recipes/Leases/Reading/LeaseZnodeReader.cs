@@ -26,12 +26,13 @@ internal sealed class LeaseZnodeReader(
     internal Task<NodeData?[]> ReadLatestAsync(string[] paths, Deadline deadline) =>
         store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
 
-    /// <summary>Reads the leases that a document lists. The result has null for each znode that is missing or unreadable.</summary>
-    internal async Task<LeaseRecord?[]> ReadAsync(string[] paths, CancellationToken cancellationToken)
-    {
-        NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);
-        return [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !leaseTable.IsObserved(path)))];
-    }
+    /// <summary>Reads znodes without tracking them. The result is at least as new as anything that this instance has read or written.</summary>
+    internal Task<NodeData?[]> ReadNodesAsync(string[] paths, CancellationToken cancellationToken) =>
+        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), cancellationToken);
+
+    /// <summary>Parses the leases that a document lists. The result has null for each znode that is missing or unreadable.</summary>
+    internal LeaseRecord?[] ParseAndTrack(string[] paths, NodeData?[] nodes) =>
+        [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !leaseTable.IsObserved(path)))];
 
     /// <summary>Starts to track the expiry of those leases that are not yet tracked.</summary>
     /// <param name="leases">The paths of the leases' znodes.</param>
@@ -77,7 +78,4 @@ internal sealed class LeaseZnodeReader(
 
         return record;
     }
-
-    private Task<NodeData?[]> ReadNodesAsync(string[] paths, CancellationToken cancellationToken) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), cancellationToken);
 }

@@ -3,11 +3,18 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
 using LockService.Store;
 using LockService.Store.Reads;
+using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Waiting;
 
 /// <summary>Builds the result of an acquire request that got no lease.</summary>
-internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, StoreReader store, BatchedReads reads)
+internal sealed class Rejection(
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    LeaseZnodeReader znodes,
+    StoreReader store,
+    BatchedReads reads
+)
 {
     /// <summary>
     /// Responds to a waiter that another write removed from its document, or whose lease ended before this instance saw the grant.
@@ -38,6 +45,10 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
     }
 
     /// <summary>Responds to a request that could not be granted within its wait time.</summary>
+    /// <returns>
+    /// <see cref="AcquireResult.Held"/> only if the request's idempotency record does not exist. If it exists,
+    /// <see cref="AcquireResult.Ended"/>, which the replay of that record then replaces.
+    /// </returns>
     internal async Task<AcquireResult> DescribeAsync(
         LeaseRequest request,
         LeaseDocument seen,
@@ -50,7 +61,26 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
             return conflict;
         }
 
-        return new AcquireResult.Held(await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken));
+        if (request.Record is not { } record)
+        {
+            return new AcquireResult.Held(await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken));
+        }
+
+        // The holder may be this request's own first attempt, whose transaction also created the record. So the record must be read after
+        // the document: an earlier read could miss a grant that the document shows. This read needs no quorum, because the document was
+        // confirmed by one, and an instance never reads older data than it has already seen.
+        string[] leasePaths = LeaseReader.ListedLeasePaths(request.Resource, seen);
+        NodeData?[] nodes = await znodes.ReadNodesAsync([record.Path, .. leasePaths], cancellationToken);
+        bool isRecorded = nodes[0] is not null;
+        LeaseRecord?[] leases = znodes.ParseAndTrack(leasePaths, nodes[1..]);
+        if (isRecorded)
+        {
+            return new AcquireResult.Ended();
+        }
+
+        return new AcquireResult.Held(
+            await leaseReader.DescribeAsync(request.Resource, seen, leases, withWaiters: false, cancellationToken)
+        );
     }
 
     /// <summary>Returns why the semaphore could never satisfy the request, or null if it could.</summary>

@@ -49,6 +49,24 @@ internal static class RareMutants
         (
             new()
             {
+                Name = "acquire-rejected-by-its-own-lease",
+                Guard =
+                    "An acquire is rejected only if its idempotency record is missing, because the holder may be its own first attempt.",
+                Checker = "responses",
+                Edits =
+                [
+                    new(
+                        "src/LockService.Recipes/Leases/Waiting/Rejection.cs",
+                        "bool isRecorded = nodes[0] is not null;",
+                        "bool isRecorded = false;"
+                    ),
+                ],
+            },
+            null
+        ),
+        (
+            new()
+            {
                 Name = "read-without-sync",
                 Guard = "A read is preceded by a sync, so that a lagging server cannot return stale data.",
                 Checker = "counters",
