@@ -36,13 +36,16 @@ export class Attempt {
   readonly #responseTimeoutMs: number;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
+  /** False if the process may exit during this attempt. */
+  readonly keepsProcessAlive: boolean;
   /** False as long as it is certain that no part of the request has been sent. */
   mayHaveBeenSent = false;
   /** False while the client is still getting its token. */
   hasCredential = false;
   timedOut = false;
 
-  constructor(responseTimeoutMs: number, signal: AbortSignal | undefined) {
+  constructor(responseTimeoutMs: number, signal: AbortSignal | undefined, { keepsProcessAlive = true } = {}) {
+    this.keepsProcessAlive = keepsProcessAlive;
     this.#responseTimeoutMs = responseTimeoutMs;
     this.#unsubscribe = onAbort(signal, (reason) => this.#controller.abort(reason));
     this.#restartTimer(responseTimeoutMs);
@@ -73,12 +76,8 @@ export class Attempt {
     }
   }
 
-  async readAll(response: HttpResponse, onHeartbeats?: () => void): Promise<CompleteResponse> {
+  async readAll(response: HttpResponse): Promise<CompleteResponse> {
     const hasHeartbeats = response.status === 202 && response.header("Preference-Applied")?.includes("heartbeat");
-    if (hasHeartbeats) {
-      onHeartbeats?.();
-    }
-
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.read(response)) {
       chunks.push(chunk);
@@ -104,6 +103,9 @@ export class Attempt {
         },
         Math.min(ms, MAX_TIMER_MS),
       );
+      if (!this.keepsProcessAlive) {
+        this.#timer.unref?.();
+      }
     }
   }
 

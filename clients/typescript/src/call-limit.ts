@@ -1,6 +1,9 @@
-import { now, onAbort } from "./clock.js";
+import { CallQueue } from "./call-queue.js";
+import { now } from "./clock.js";
 import type { Schemas } from "./errors.js";
 import { isInstanceFailure } from "./problems.js";
+
+export const MAX_CALLS = 64;
 
 /** A running call's share of a `CallLimit`. */
 export interface Turn {
@@ -10,8 +13,6 @@ export interface Turn {
   outage: Schemas["Problem"] | undefined;
   /** Records the result of an attempt. */
   record(problem: Schemas["Problem"] | undefined): void;
-  /** Lets the next call run. Calling it again has no effect. */
-  end(): void;
 }
 
 /**
@@ -21,66 +22,42 @@ export interface Turn {
  * in time to fail.
  */
 export class CallLimit {
-  readonly #size: number;
-  readonly #running = new Set<Turn>();
-  readonly #queue = new Set<{ start(): void; fail(reason: unknown): void }>();
+  readonly #queue = new CallQueue();
+  #freeSlots = MAX_CALLS;
   #respondedAt = -Infinity;
   #failure: Schemas["Problem"] | undefined;
 
-  constructor(size: number) {
-    this.#size = size;
-  }
-
-  /** Waits for a turn, first in, first out. Rejects with the signal's reason when it is aborted. */
-  async enter(signal: AbortSignal | undefined): Promise<Turn> {
+  /** Runs `send` when a slot is free. Rejects with the signal's reason if it is aborted before that. */
+  async run<T>(signal: AbortSignal | undefined, send: (turn: Turn) => Promise<T>): Promise<T> {
     signal?.throwIfAborted();
-    const queuedAt = now();
-    if (this.#running.size < this.#size) {
-      return this.#start(queuedAt, undefined);
+    const turn: Turn = { startedAt: now(), outage: undefined, record: (problem) => this.#record(problem) };
+    if (this.#freeSlots > 0) {
+      this.#freeSlots--;
+    } else {
+      await this.#queue.wait(signal);
+      turn.outage = this.#failure;
+      turn.startedAt = turn.outage ? Math.max(turn.startedAt, this.#respondedAt) : now();
     }
 
-    return new Promise((resolve, reject) => {
-      const leave = () => {
-        this.#queue.delete(call);
-        unsubscribe();
-      };
-      const call = {
-        start: () => {
-          leave();
-          resolve(this.#start(this.#failure ? Math.max(queuedAt, this.#respondedAt) : now(), this.#failure));
-        },
-        fail: (reason: unknown) => {
-          leave();
-          reject(reason);
-        },
-      };
-      const unsubscribe = onAbort(signal, call.fail);
-      this.#queue.add(call);
-    });
+    try {
+      return await send(turn);
+    } finally {
+      if (this.#queue.isEmpty) {
+        this.#freeSlots++;
+      } else {
+        this.#queue.admitFirst();
+      }
+    }
   }
 
   failQueued(reason: unknown): void {
-    this.#queue.forEach((call) => call.fail(reason));
+    this.#queue.failAll(reason);
   }
 
-  #start(startedAt: number, outage: Schemas["Problem"] | undefined): Turn {
-    const turn: Turn = {
-      startedAt,
-      outage,
-      record: (problem) => {
-        this.#failure = problem && isInstanceFailure(problem) ? problem : undefined;
-        if (!this.#failure) {
-          this.#respondedAt = now();
-        }
-      },
-      end: () => {
-        if (this.#running.delete(turn)) {
-          const [next] = this.#queue;
-          next?.start();
-        }
-      },
-    };
-    this.#running.add(turn);
-    return turn;
+  #record(problem: Schemas["Problem"] | undefined): void {
+    this.#failure = problem && isInstanceFailure(problem) ? problem : undefined;
+    if (!this.#failure) {
+      this.#respondedAt = now();
+    }
   }
 }

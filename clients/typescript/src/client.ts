@@ -10,7 +10,9 @@ import { Once } from "./once.js";
 import { type ClientOptions, resolveOptions } from "./options.js";
 import { Queues } from "./queues.js";
 import { RateLimits } from "./rate-limits.js";
+import type { CallOptions } from "./request.js";
 import { Requester } from "./requester.js";
+import { RunningConsumers } from "./running-consumers.js";
 import { Semaphores } from "./semaphores.js";
 import { transact, type Transaction } from "./transactions.js";
 
@@ -18,7 +20,7 @@ import { transact, type Transaction } from "./transactions.js";
  * A client for LockService. Create one per process: it pools connections and renews all its leases in one request.
  *
  * Methods reject with a `ServiceError` if the service rejects the request or stays unavailable, and with a `TypeError` or `RangeError` for
- * invalid arguments. A `reason` parameter is recorded in the service's audit log.
+ * invalid arguments. Every call takes a `signal` in its options, and rejects with its reason when it is aborted.
  */
 export class Client implements AsyncDisposable {
   readonly locks: Locks;
@@ -36,6 +38,7 @@ export class Client implements AsyncDisposable {
   readonly once: Once;
   readonly #requester: Requester;
   readonly #leases: LeaseManager;
+  readonly #consumers: RunningConsumers;
 
   /** Takes options, or just the URL of the service. The client connects on its first call. */
   constructor(options: ClientOptions | ClientOptions["url"] = {}) {
@@ -49,12 +52,13 @@ export class Client implements AsyncDisposable {
     const leases = new LeaseManager(requester);
     this.#requester = requester;
     this.#leases = leases;
+    this.#consumers = new RunningConsumers(leases.handlers);
     this.locks = new Locks(requester, leases, owner);
     this.semaphores = new Semaphores(requester, leases, owner);
     this.elections = new Elections(requester, leases, owner);
     this.groups = new Groups(requester, leases, owner);
     this.counters = new Counters(requester);
-    this.queues = new Queues(requester, leases, owner);
+    this.queues = new Queues(requester, leases, this.#consumers, owner);
     this.rateLimits = new RateLimits(requester);
     this.config = new Config(requester);
     this.once = new Once(requester, leases, owner);
@@ -87,21 +91,29 @@ export class Client implements AsyncDisposable {
 
   /**
    * Applies several operations atomically. In the results, an integer beyond the safe range of `number` is a `bigint`.
+   * If the call is cancelled or its outcome is unknown, a lease that it may have released is reported as lost.
    * @beta A preview feature, whose API may change in a minor release.
    */
-  transaction(transaction: Transaction): Promise<Schemas["TransactionReply"]> {
-    return transact(this.#requester, this.#leases, transaction);
+  transaction(transaction: Transaction, options: CallOptions = {}): Promise<Schemas["TransactionReply"]> {
+    return transact(this.#requester, this.#leases, transaction, options);
   }
 
   /**
-   * Cancels all waits, queued calls, consumers and watchers, and reports the leases as lost. A closed client cannot acquire leases.
+   * First stops the consumers as usual, and waits for them, unless a handler is the caller. Their handlers get `shutdownTimeoutMs`, and can
+   * still use the client. Then cancels all waits, queued calls and watchers, and reports the other leases as lost. A closed client cannot
+   * acquire leases.
    *
-   * The lease of a callback, a message handler or an `await using` block is renewed until that work has ended, and is released then. Other
-   * leases are released at once. This method waits up to 5 s for the work, unless one of those callbacks or handlers calls it.
+   * The lease of a callback or an `await using` block is renewed until that work has ended, and is released then. Other leases are released
+   * at once. This method waits up to 5 s for the work, unless one of those callbacks is the caller.
    */
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    const consumersEnded = this.#consumers.stop();
+    if (consumersEnded) {
+      await consumersEnded;
+    }
+
     this.#requester.close();
-    return this.#leases.close();
+    await this.#leases.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

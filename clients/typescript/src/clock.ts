@@ -1,7 +1,11 @@
+import { checkSignal } from "./arguments.js";
 import { fromOs, isLinux } from "./environment.js";
 
-/** A jump of the reference clock beyond this is taken as a system suspend rather than as measurement noise. */
-const SUSPEND_THRESHOLD_MS = 50;
+/**
+ * A jump of the reference clock beyond this is taken as a system suspend. It must exceed a second, because `os.uptime()` has only whole
+ * seconds in Deno, and in Node.js while the process has no file left. A shorter suspend goes unnoticed.
+ */
+const SUSPEND_THRESHOLD_MS = 1_500;
 
 /** The longest delay that `setTimeout` supports. Longer delays would fire at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -32,6 +36,17 @@ export function now(): number {
   return awake + suspendedMs;
 }
 
+/** Calls `action` at a time on the clock of `now()`, however distant. Returns a function that cancels this. */
+export function callAt(time: number, action: () => void): () => void {
+  let timer: ReturnType<typeof setTimeout>;
+  const schedule = () => {
+    const ms = Math.max(0, Math.ceil(time - now()));
+    timer = setTimeout(ms > MAX_TIMER_MS ? schedule : action, Math.min(ms, MAX_TIMER_MS));
+  };
+  schedule();
+  return () => clearTimeout(timer);
+}
+
 /** Waits for `ms`, or rejects with the signal's reason when it is aborted. */
 export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -40,7 +55,7 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
         unsubscribe();
         resolve();
       },
-      Math.min(ms, MAX_TIMER_MS),
+      Math.max(0, Math.min(ms, MAX_TIMER_MS)),
     );
     const unsubscribe = onAbort(signal, (reason) => {
       clearTimeout(timer);
@@ -75,4 +90,20 @@ export function onAbort(signal: AbortSignal | undefined, listener: (reason: unkn
       signal.removeEventListener("abort", notifySubscribers);
     }
   };
+}
+
+export interface LinkedSignal {
+  signal: AbortSignal;
+  abort(reason: unknown): void;
+  /** Detaches the signal from its parents, which may live much longer. */
+  dispose(): void;
+}
+
+/** Creates a signal that is aborted together with any of its parents. Unlike that of `AbortSignal.any`, it can be detached. */
+export function linkSignals(...parents: (AbortSignal | undefined)[]): LinkedSignal {
+  parents.forEach(checkSignal);
+  const controller = new AbortController();
+  const abort = (reason: unknown) => controller.abort(reason);
+  const subscriptions = parents.map((parent) => onAbort(parent, abort));
+  return { signal: controller.signal, abort, dispose: () => subscriptions.forEach((unsubscribe) => unsubscribe()) };
 }

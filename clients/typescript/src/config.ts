@@ -2,7 +2,17 @@ import { checkOptions } from "./arguments.js";
 import { NotFound, type Schemas } from "./errors.js";
 import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { conditionHeaders, type Conditions, readJson, resourcePath, type Response } from "./request.js";
+import {
+  type AuditOptions,
+  type CallOptions,
+  conditionalWrite,
+  conditionHeaders,
+  type Conditions,
+  readJson,
+  resourcePath,
+  type Response,
+  signalAndQuery,
+} from "./request.js";
 import type { Requester } from "./requester.js";
 
 /** How long one request waits for a change. It is below the usual idle timeout of proxies. */
@@ -16,7 +26,7 @@ export interface ConfigValue<T = unknown> {
   etag: string;
 }
 
-export interface PutOptions extends Conditions {
+export interface PutOptions extends Conditions, CallOptions {
   /** Shown in the key's history. */
   comment?: string;
   /** Deletes the key when this lease ends. */
@@ -37,7 +47,7 @@ export class Config {
 
   /** Stores a `Uint8Array` as raw bytes, and any other value as JSON. @throws PreconditionFailed */
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<Schemas["ConfigReply"]> {
-    const { comment, lease, ...conditions } = checkOptions(options, ["comment", "lease", "ifMatch", "ifNoneMatch"]);
+    const { comment, lease, signal, ...conditions } = checkOptions(options, ["comment", "lease", "ifMatch", "ifNoneMatch", "signal"]);
     if (value === undefined) {
       throw new TypeError("value must not be undefined. Use remove to delete a key.");
     }
@@ -48,21 +58,23 @@ export class Config {
       path: resourcePath("config", key),
       query,
       body: value,
+      signal,
       headers: conditionHeaders(conditions),
     });
   }
 
   /** Returns the current value, or an earlier `version` that is still in the history. @throws NotFound */
-  async get<T = unknown>(key: string, version?: number): Promise<ConfigValue<T>> {
-    return readValue<T>(await this.#requester.send({ path: resourcePath("config", key), query: { version } }));
+  async get<T = unknown>(key: string, options: { version?: number } & CallOptions = {}): Promise<ConfigValue<T>> {
+    return readValue<T>(await this.#requester.send({ path: resourcePath("config", key), ...signalAndQuery(options, "version") }));
   }
 
   /**
    * Yields the current value and then each new one, or `undefined` while the key does not exist. Short-lived values may be skipped. It
    * retries through outages until `signal` is aborted.
    */
-  async *watch<T = unknown>(key: string, signal?: AbortSignal): AsyncGenerator<ConfigValue<T> | undefined, void, undefined> {
+  async *watch<T = unknown>(key: string, options: CallOptions = {}): AsyncGenerator<ConfigValue<T> | undefined, void, undefined> {
     const path = resourcePath("config", key);
+    const { signal } = checkOptions(options, ["signal"]);
     let current: ConfigValue<T> | undefined;
     for (let waitMs = 0; ; waitMs = POLL_MS) {
       const headers: Record<string, string> = current ? { "If-None-Match": current.etag } : {};
@@ -87,28 +99,24 @@ export class Config {
 
   /** Lists the keys that start with `prefix`. With `values`, the items include their values. */
   list(prefix = "", options: ListOptions & { values?: boolean } = {}): Listing<Schemas["ConfigItem"]> {
-    return this.#requester.list("config", prefix, options, ["values"]);
+    return this.#requester.list("config", prefix, options, "values");
   }
 
   /** Returns the retained versions, newest first. */
-  async history(key: string): Promise<Schemas["ConfigReply"][]> {
-    return (await this.#requester.json<Schemas["ConfigHistoryReply"]>({ path: resourcePath("config", key, "history") })).items;
+  async history(key: string, options: CallOptions = {}): Promise<Schemas["ConfigReply"][]> {
+    const path = resourcePath("config", key, "history");
+    return (await this.#requester.json<Schemas["ConfigHistoryReply"]>({ path, ...signalAndQuery(options) })).items;
   }
 
   /** Stores the value of an earlier version as a new version. */
-  async rollBack(key: string, version: number, conditions: Conditions = {}, reason?: string): Promise<Schemas["ConfigReply"]> {
+  async rollBack(key: string, version: number, options: Conditions & AuditOptions = {}): Promise<Schemas["ConfigReply"]> {
     const path = resourcePath("config", key, "rollback");
-    return this.#requester.json({ method: "POST", path, query: { reason }, body: { version }, headers: conditionHeaders(conditions) });
+    return this.#requester.json({ method: "POST", path, body: { version }, ...conditionalWrite(options) });
   }
 
   /** Deletes the key. @throws PreconditionFailed */
-  async remove(key: string, conditions: Conditions = {}, reason?: string): Promise<void> {
-    await this.#requester.send({
-      method: "DELETE",
-      path: resourcePath("config", key),
-      query: { reason },
-      headers: conditionHeaders(conditions),
-    });
+  async remove(key: string, options: Conditions & AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("config", key), ...conditionalWrite(options) });
   }
 }
 

@@ -1,10 +1,11 @@
 import { checkCallback, checkCompleted, checkDuration, checkOptions } from "./arguments.js";
 import { MAX_TIMER_MS, now, onAbort } from "./clock.js";
+import { inBackground } from "./environment.js";
 import { LeaseLost, type Schemas } from "./errors.js";
 import { checkFields } from "./fields.js";
 import { hideField } from "./json.js";
 import type { LeaseManager } from "./lease-manager.js";
-import { type Held, Lease } from "./lease.js";
+import { type Held, Lease, type LeaseOperations } from "./lease.js";
 import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
 import { readJson, type Request, resourcePath, type Response } from "./request.js";
@@ -63,7 +64,7 @@ export interface ConsumeOptions {
    */
   shutdownTimeoutMs?: number;
   /** Stops the consumer gracefully: it takes no more messages and waits for the running handlers. */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
   /** Called when a handler fails or loses its lease, and when an ack or nack fails. By default the error goes to the client's logger. */
   onError?: (error: unknown, message: Schemas["MessageReply"]) => void;
 }
@@ -118,9 +119,8 @@ export class Consumer<T> {
     );
   }
 
-  async run(): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
     const { concurrency = 1 } = this.#options;
-    const { signal, dispose } = this.#requester.cancellation(this.#options.signal);
     onAbort(signal, () => this.#beginStopping());
     try {
       while (!signal.aborted) {
@@ -134,7 +134,6 @@ export class Consumer<T> {
         throw error;
       }
     } finally {
-      dispose();
       this.#beginStopping();
       await Promise.all([...this.#handling, ...this.#returning]);
     }
@@ -195,13 +194,23 @@ export class Consumer<T> {
     }
   }
 
+  #createLease({ leaseId, messageId }: Message<T>, leasedAt: number): Lease {
+    const operations: LeaseOperations = {
+      renew: async (lease, signal) => {
+        const renewal = await this.#extend([leaseId], (request) => this.#requester.send({ ...request, signal }));
+        this.#renewer.apply([lease], renewal);
+      },
+      release: async () => true,
+    };
+    const resource = `message ${messageId} of queues/${this.#queue}`;
+    const grant = { leaseId, fencingToken: 0, ttlMs: this.#leaseMs };
+    return new Lease(resource, grant, this.#leaseMs / 5, leasedAt + this.#leaseMs, operations, this.#requester);
+  }
+
   /** `onStuck` is called if the handler ignores its cancellation. It then keeps its message, but the consumer no longer waits for it. */
   async #handle(message: Message<T>, leasedAt: number, onStuck: () => void): Promise<void> {
     const { leaseId } = message;
-    const lease = new Lease({ leaseId, fencingToken: 0, ttlMs: this.#leaseMs }, this.#leaseMs / 5, leasedAt + this.#leaseMs, {
-      renew: async (lease) => this.#renewer.apply([lease], await this.#extend([leaseId])),
-      release: async () => true,
-    });
+    const lease = this.#createLease(message, leasedAt);
     this.#renewer.add(lease);
     let settlement = this.#post("ack", { leaseIds: [leaseId] });
     try {
@@ -222,14 +231,16 @@ export class Consumer<T> {
     try {
       // The handler may have settled the message itself, for example in a transaction.
       if (!lease.wasReleased) {
-        await this.#leases.track(this.#settle(settlement));
+        // An extension that the ack overtakes is rejected, which is not a loss. From here on, only the ack's response reports one.
+        lease.beginPendingRelease();
+        await this.#leases.track(this.#settle(settlement, lease));
       }
     } catch (error) {
-      void this.#report(error, message);
+      void this.#report(error, message, lease);
     } finally {
       lease.markReleased();
       this.#renewer.remove(lease);
-      this.#leases.work.end(lease);
+      this.#leases.handlers.end(lease);
     }
   }
 
@@ -244,7 +255,7 @@ export class Consumer<T> {
       return { delayMs: 0, reason };
     }
 
-    void this.#report(error, message);
+    void this.#report(error, message, lease);
     // After a loss, the handler may have mistaken its aborted signal for a fault of the message.
     if (error instanceof RejectMessage && lease.isHeld) {
       return { outcome: "rejected", reason };
@@ -262,10 +273,10 @@ export class Consumer<T> {
       giveUp = setTimeout(onStuck, CANCELLATION_MS);
       lease.interrupt(cancelled);
       lease.stopWork();
-      void this.#report(cancelled, message);
+      void this.#report(cancelled, message, lease);
     });
     try {
-      checkCompleted("The handler", await this.#leases.work.call(lease, () => this.#handler(message, lease)));
+      checkCompleted("The handler", await this.#leases.handlers.call(lease, () => this.#handler(message, lease)));
     } catch (error) {
       throw cancelled ?? error;
     } finally {
@@ -279,23 +290,34 @@ export class Consumer<T> {
   }
 
   /** Sends an ack or nack. Once the consumer is stopping, the retries end after `STOPPING_TIMEOUT_MS`. */
-  async #settle(request: Request): Promise<void> {
+  async #settle(request: Request, lease: Lease): Promise<void> {
     const controller = new AbortController();
     const detail = "The consumer stopped before the service confirmed the ack or nack.";
     const stopTimer = this.#afterStopping(STOPPING_TIMEOUT_MS, () => controller.abort(toError(clientProblem("outcome-unknown", detail))));
     try {
-      await this.#requester.send({ ...request, endsLeases: true, retryTooManyRequests: true, signal: controller.signal });
+      await this.#requester.send({ ...request, endsLeases: true, signal: controller.signal });
+    } catch (error) {
+      if (error instanceof LeaseLost) {
+        lease.confirmLost();
+        throw lease.lossError(error);
+      }
+
+      throw error;
     } finally {
       stopTimer();
     }
   }
 
   /** A failing `onError` must not keep the message from being returned, or stop the consumer. */
-  async #report(error: unknown, message: Message<T>): Promise<void> {
+  async #report(error: unknown, message: Message<T>, lease: Lease): Promise<void> {
     const { onError } = this.#options;
     const subject = `message ${message.messageId} of queue "${this.#queue}"`;
     if (!onError) {
-      this.#requester.warn(`processing ${subject} failed: ${(error instanceof Error && error.stack) || describe(error)}`);
+      // The lease logs its own loss.
+      if (!lease.wasLost || !isCausedByLoss(error)) {
+        this.#requester.warn(`processing ${subject} failed: ${(error instanceof Error && error.stack) || describe(error)}`);
+      }
+
       return;
     }
 
@@ -307,11 +329,12 @@ export class Consumer<T> {
   }
 
   #return(replay: () => Promise<Response>): void {
-    const task = this.#leases.track(returnAbandoned(this.#requester, this.#queue, replay)).finally(() => this.#returning.delete(task));
+    const returned = inBackground(() => returnAbandoned(this.#requester, this.#queue, replay));
+    const task = this.#leases.track(returned).finally(() => this.#returning.delete(task));
     this.#returning.add(task);
   }
 
-  async #extend(leaseIds: string[], send = (request: Request) => this.#requester.send(request)): Promise<Renewal> {
+  async #extend(leaseIds: string[], send: (request: Request) => Promise<Response>): Promise<Renewal> {
     try {
       const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), idempotent: true, servesLeases: true });
       const lost = new Set(readJson<Schemas["ExtendReply"]>(response).lost);
@@ -354,6 +377,11 @@ function checkConsumeOptions(options: ConsumeOptions): void {
   if (onError !== undefined) {
     checkCallback("onError", onError);
   }
+}
+
+/** The APIs of Node.js wrap the reason of an aborted signal in an `AbortError`. */
+function isCausedByLoss(error: unknown): boolean {
+  return error instanceof LeaseLost || (error instanceof Error && error.cause instanceof LeaseLost);
 }
 
 /** Converts anything that a handler can throw into text. */

@@ -2,7 +2,7 @@ import { checkExactIntegers, checkOptions, checkString, type Int64 } from "./arg
 import type { Schemas } from "./errors.js";
 import { checkFields, INCREMENT, SET_COUNTER } from "./fields.js";
 import { Listing, type ListOptions, type Page } from "./listing.js";
-import { conditionHeaders, type Conditions, resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, conditionalWrite, type Conditions, resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
 
 /** A counter's state. The value is a `bigint`, because a `number` cannot represent every 64-bit integer. */
@@ -11,7 +11,7 @@ export type Counter = Omit<Schemas["CounterReply"], "value"> & { value: bigint }
 /** A counter's value after and before an increment. */
 export type IncrementResult = Omit<Schemas["IncrementReply"], "value" | "previous"> & { value: bigint; previous: bigint };
 
-export interface IncrementOptions {
+export interface IncrementOptions extends CallOptions {
   /** The amount to add, which may be negative. Default: 1. */
   by?: Int64 | undefined;
   /** If a decrease would end lower, the call fails with the code `counter-out-of-range`. */
@@ -25,11 +25,10 @@ export interface IncrementOptions {
 }
 
 /** A range of values to wait for. */
-export interface CounterWait {
+export interface CounterWait extends CallOptions {
   atLeast?: Int64;
   atMost?: Int64;
   waitMs?: number;
-  signal?: AbortSignal;
 }
 
 /** Atomic signed 64-bit counters. */
@@ -44,11 +43,12 @@ export class Counters {
   /** Adds 1, or the given amount, and creates the counter if necessary. The increment is applied once, even if it is retried. */
   async increment(name: string, options: Int64 | IncrementOptions = {}): Promise<IncrementResult> {
     const isAmount = typeof options === "number" || typeof options === "bigint";
-    const body = checkExactIntegers(isAmount ? { by: options } : checkFields(options, INCREMENT));
+    const { signal, ...body } = checkExactIntegers<IncrementOptions>(isAmount ? { by: options } : checkFields(options, INCREMENT));
     const reply = await this.#requester.json<Schemas["IncrementReply"]>({
       method: "POST",
       path: resourcePath("counters", name, "increment"),
       body,
+      signal,
     });
     return { ...reply, value: BigInt(reply.value), previous: BigInt(reply.previous) };
   }
@@ -57,11 +57,11 @@ export class Counters {
    * Sets the counter's value. The counter is deleted after `ttlMs` (1 ms to 400 days), and without that option it never expires.
    * @throws PreconditionFailed
    */
-  async set(name: string, value: Int64, options: Conditions & { ttlMs?: number } = {}, reason?: string): Promise<Counter> {
+  async set(name: string, value: Int64, options: Conditions & AuditOptions & { ttlMs?: number } = {}): Promise<Counter> {
     const path = resourcePath("counters", name);
-    const { ttlMs, ...conditions } = checkFields(options, SET_COUNTER);
+    const { ttlMs, ...others } = checkFields(options, SET_COUNTER);
     const body = checkExactIntegers({ value, ttlMs });
-    return toCounter(await this.#requester.json({ method: "PUT", path, query: { reason }, body, headers: conditionHeaders(conditions) }));
+    return toCounter(await this.#requester.json({ method: "PUT", path, body, ...conditionalWrite(others) }));
   }
 
   /**
@@ -71,28 +71,23 @@ export class Counters {
    */
   async get(name: string, until: CounterWait = {}): Promise<Counter> {
     const { waitMs, signal, ...range } = checkOptions(until, ["atLeast", "atMost", "waitMs", "signal"]);
-    return toCounter(
-      await this.#requester.json({ path: resourcePath("counters", name), query: checkExactIntegers(range), waitMs, signal }),
-    );
+    const query = checkExactIntegers(range);
+    return toCounter(await this.#requester.json({ path: resourcePath("counters", name), query, waitMs, waitKind: "condition", signal }));
   }
 
   /** Lists the counters whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Counter> {
-    const query = { prefix: checkString("prefix", prefix), ...checkOptions(options, ["delimiter"]) };
+    const { delimiter, signal } = checkOptions(options, ["delimiter", "signal"]);
+    const query = { prefix: checkString("prefix", prefix), delimiter };
     return new Listing(async (after) => {
-      const page = await this.#requester.json<Page<Schemas["CounterReply"]>>({ path: "/v1/counters", query: { ...query, after } });
+      const page = await this.#requester.json<Page<Schemas["CounterReply"]>>({ path: "/v1/counters", query: { ...query, after }, signal });
       return { ...page, items: page.items.map(toCounter) };
     });
   }
 
   /** Deletes the counter. @throws PreconditionFailed */
-  async remove(name: string, conditions: Conditions = {}, reason?: string): Promise<void> {
-    await this.#requester.send({
-      method: "DELETE",
-      path: resourcePath("counters", name),
-      query: { reason },
-      headers: conditionHeaders(conditions),
-    });
+  async remove(name: string, options: Conditions & AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("counters", name), ...conditionalWrite(options) });
   }
 }
 

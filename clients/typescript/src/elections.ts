@@ -1,12 +1,12 @@
 import { checkCallback, checkCompleted, checkOptions, rejectCallback } from "./arguments.js";
 import { onAbort } from "./clock.js";
-import type { Schemas } from "./errors.js";
+import { LeaseLost, type Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { CAMPAIGN, checkFields } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type CampaignOptions = LeaseOptions & Omit<Schemas["CampaignRequest"], "waitMs" | "candidate"> & { candidate?: string };
@@ -36,7 +36,7 @@ export class Elections {
   async campaign(name: string, options: CampaignOptions = {}): Promise<Leadership> {
     rejectCallback(arguments, "client.runWhileLeader(name, callback, options)");
     const request = { candidate: this.#owner, ...checkFields(options, CAMPAIGN) };
-    return this.#leases.acquire(resourcePath("elections", name, "campaign"), request);
+    return this.#leases.acquire(resourcePath("elections", name, "campaign"), "standing", request);
   }
 
   /**
@@ -73,18 +73,18 @@ export class Elections {
   }
 
   /** Changes the value that the leader publishes, such as its address. @throws LeaseLost */
-  async proclaim(leadership: Leadership, value: unknown): Promise<void> {
+  async proclaim(leadership: Leadership, value: unknown, options: CallOptions = {}): Promise<void> {
     const path = resourcePath("elections", checkLease(leadership).grant.name, "proclaim");
-    await this.#leases.sendAsHolder(leadership, { path, body: { value } });
+    await this.#leases.sendAsHolder(leadership, { path, body: { value }, ...signalAndQuery(options) });
   }
 
   /** Revokes the current leader's lease. Stop the leader first, since it may not notice at once. */
-  async depose(name: string, reason?: string): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: resourcePath("elections", name), query: { reason } });
+  async depose(name: string, options: AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("elections", name), ...signalAndQuery(options, "reason") });
   }
 
   /** Returns the leader and the candidates. With `after`, waits up to `waitMs` for a leader of a later term. */
-  async get(name: string, options: { after?: number; waitMs?: number; signal?: AbortSignal } = {}): Promise<Schemas["ElectionReply"]> {
+  async get(name: string, options: { after?: number; waitMs?: number } & CallOptions = {}): Promise<Schemas["ElectionReply"]> {
     const { after, waitMs, signal } = checkOptions(options, ["after", "waitMs", "signal"]);
     return this.#requester.json({ path: resourcePath("elections", name), query: { after }, waitMs, signal });
   }
@@ -95,8 +95,8 @@ export class Elections {
   }
 
   /** Yields the election's state and then its changes. It reconnects through outages until `signal` is aborted. */
-  watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["ElectionReply"]>, void, undefined> {
-    return watchEvents(this.#requester, resourcePath("elections", name, "events"), signal);
+  watch(name: string, options: CallOptions = {}): AsyncGenerator<ServiceEvent<Schemas["ElectionReply"]>, void, undefined> {
+    return watchEvents(this.#requester, resourcePath("elections", name, "events"), options);
   }
 
   /** Runs the task for one term. Returns undefined if the term ended through loss or cancellation. */
@@ -104,7 +104,6 @@ export class Elections {
     const term = new AbortController();
     const unsubscribe = onAbort(cancelled, (reason) => term.abort(reason));
     onAbort(leadership.signal, (reason) => term.abort(reason));
-    let failure = "";
     try {
       const result = checkCompleted("The task", await this.#leases.work.call(leadership, () => task(term.signal, leadership)));
       if (!leadership.wasLost && !cancelled.aborted) {
@@ -115,14 +114,12 @@ export class Elections {
         throw error;
       }
 
-      failure = isCancellation(error, term.signal) ? "" : ` The task failed with ${error}.`;
+      if (!cancelled.aborted && !isCancellation(error, term.signal) && !(error instanceof LeaseLost)) {
+        this.#requester.warn(`the task of the former leader of "${name}" failed with ${error}`);
+      }
     } finally {
       unsubscribe();
       await leadership.release();
-    }
-
-    if (!cancelled.aborted) {
-      this.#requester.warn(`lost leadership of "${name}"; campaigning again.${failure}`);
     }
 
     return undefined;

@@ -16,10 +16,12 @@ interface FileSystem {
   readFileSync(path: string, encoding: "utf8"): string;
 }
 
-interface AsyncContext<T> {
+export interface AsyncContext<T> {
   run<R>(value: T, callback: () => R): R;
   getStore(): T | undefined;
 }
+
+type RunInContext = <T>(task: () => T) => T;
 
 /** Loads a module of Node.js without an `import`, which browsers and bundlers could not resolve. Throws where it is unavailable. */
 function builtinModule<T>(name: string): T {
@@ -42,6 +44,20 @@ export function createAsyncContext<T>(): AsyncContext<T> | undefined {
     return new AsyncLocalStorage();
   } catch {
     return undefined;
+  }
+}
+
+/**
+ * Runs a task in the asynchronous context in which this module was loaded. Timers and promises inherit every `AsyncLocalStorage` of their
+ * creator, so background work would otherwise belong to the trace and logging scope of the call that happened to start it.
+ */
+export const inBackground = captureContext();
+
+function captureContext(): RunInContext {
+  try {
+    return builtinModule<{ AsyncLocalStorage: { snapshot(): RunInContext } }>("node:async_hooks").AsyncLocalStorage.snapshot();
+  } catch {
+    return (task) => task();
   }
 }
 

@@ -1,5 +1,7 @@
+import { checkOptions } from "./arguments.js";
 import { sleep } from "./clock.js";
 import { parseJson } from "./json.js";
+import type { CallOptions } from "./request.js";
 import type { Requester } from "./requester.js";
 
 const RECONNECT_DELAY_MS = 1_000;
@@ -14,9 +16,9 @@ export type ServiceEvent<State = unknown> = { type: "resync"; data: State } | { 
 export async function* watchEvents<State>(
   requester: Requester,
   path: string,
-  parent?: AbortSignal,
+  options: CallOptions,
 ): AsyncGenerator<ServiceEvent<State>, void, undefined> {
-  const { signal, dispose } = requester.cancellation(parent);
+  const { signal, dispose } = requester.cancellation(checkOptions(options, ["signal"]).signal);
   let lastId = "";
   let failures = 0;
   try {

@@ -36,7 +36,8 @@ export function checkFields<T extends object>(options: T, fields: Record<string,
   return options;
 }
 
-const LEASE = { ttlMs: "integer", marginMs: "number", signal: "any" } as const;
+export const CALL = { signal: "any" } as const;
+const LEASE = { ttlMs: "integer", marginMs: "number", ...CALL } as const;
 const QUEUED_LEASE = { ...LEASE, waitMs: "number", leaseId: "string" } as const;
 const HOLDER = { owner: "string", metadata: "object" } as const;
 
@@ -51,18 +52,28 @@ export const PERMITS: LeaseFields<"AcquirePermitsRequest"> = { ...QUEUED_LEASE, 
 export const SEMAPHORE: Fields<"SetSemaphoreRequest"> = { limit: "integer" };
 export const CAMPAIGN: LeaseFields<"CampaignRequest"> = { ...QUEUED_LEASE, candidate: "string", value: "any" };
 export const JOIN: LeaseFields<"JoinRequest"> = { ...LEASE, member: "string", data: "any", weight: "integer" };
-export const ASSIGNMENT: Omit<Fields<"AssignmentRequest">, "leaseId"> = {
+export const ASSIGNMENT: Omit<Fields<"AssignmentRequest", "signal">, "leaseId"> = {
   partitions: "integer",
   released: "array",
   after: "int64",
   waitMs: "number",
+  ...CALL,
 };
-export const ONCE: Record<string, FieldType> = { ttlMs: "integer", leaseMs: "integer", waitMs: "number", signal: "any" };
-export const INCREMENT: Fields<"IncrementRequest"> = { by: "int64", min: "int64", max: "int64", initial: "int64", ttlMs: "integer" };
-export const SET_COUNTER: Omit<Fields<"SetCounterRequest", "ifMatch" | "ifNoneMatch">, "value"> = {
+export const ONCE: Record<string, FieldType> = { ttlMs: "integer", leaseMs: "integer", waitMs: "number", ...CALL };
+export const INCREMENT: Fields<"IncrementRequest", "signal"> = {
+  by: "int64",
+  min: "int64",
+  max: "int64",
+  initial: "int64",
+  ttlMs: "integer",
+  ...CALL,
+};
+export const SET_COUNTER: Omit<Fields<"SetCounterRequest", "ifMatch" | "ifNoneMatch" | "reason" | "signal">, "value"> = {
   ttlMs: "integer",
   ifMatch: "string",
   ifNoneMatch: "string",
+  reason: "string",
+  ...CALL,
 };
 
 export const MESSAGE: Fields<"NewMessage"> = {
@@ -73,10 +84,16 @@ export const MESSAGE: Fields<"NewMessage"> = {
   deduplicationKey: "string",
   groupId: "string",
 };
-export const DEQUEUE: Fields<"DequeueRequest"> = { max: "integer", waitMs: "number", leaseMs: "integer", owner: "string" };
-export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { outcome: "string", delayMs: "integer", reason: "string" };
+export const DEQUEUE: Fields<"DequeueRequest", "signal"> = {
+  max: "integer",
+  waitMs: "number",
+  leaseMs: "integer",
+  owner: "string",
+  ...CALL,
+};
+export const NACK: Omit<Fields<"NackRequest", "signal">, "leaseIds"> = { outcome: "string", delayMs: "integer", reason: "string", ...CALL };
 export const MESSAGE_CHANGE: Fields<"ChangeMessageRequest"> = { delayMs: "integer", priority: "integer" };
-export const REDRIVE: Fields<"RedriveRequest", "reason"> = { messageIds: "array", reason: "string" };
+export const REDRIVE: Fields<"RedriveRequest", "reason" | "signal"> = { messageIds: "array", reason: "string", ...CALL };
 export const QUEUE: Fields<"SetQueueRequest"> = {
   maxLength: "integer",
   maxDeliveries: "integer",
@@ -87,11 +104,12 @@ export const QUEUE: Fields<"SetQueueRequest"> = {
   deduplicationWindowMs: "integer",
 };
 
-export const TAKE: Fields<"TakeRateLimitRequest"> = {
+export const TAKE: Fields<"TakeRateLimitRequest", "signal"> = {
   cost: "int64",
   limit: "int64",
   burst: "int64",
   windowMs: "integer",
   waitMs: "number",
+  ...CALL,
 };
 export const TRANSACTION: Fields<"TransactionRequest"> = { if: "array", then: "array", else: "array" };

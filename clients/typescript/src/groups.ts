@@ -1,11 +1,12 @@
 import { checkOptions, checkString, rejectCallback } from "./arguments.js";
+import { linkSignals } from "./clock.js";
 import type { Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { ASSIGNMENT, checkFields, JOIN } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { readJson, resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, readJson, resourcePath } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type JoinOptions = Omit<LeaseOptions, "waitMs"> & Omit<Schemas["JoinRequest"], "member"> & { member?: string };
@@ -30,7 +31,7 @@ export class Groups {
   /** Joins a group until the lease is released. Joining with the name of an existing member replaces that member. */
   async join(name: string, options: JoinOptions = {}): Promise<Membership> {
     rejectCallback(arguments);
-    return this.#leases.acquire(resourcePath("groups", name, "join"), { member: this.#owner, ...checkFields(options, JOIN) });
+    return this.#leases.acquire(resourcePath("groups", name, "join"), "standing", { member: this.#owner, ...checkFields(options, JOIN) });
   }
 
   /**
@@ -38,18 +39,24 @@ export class Groups {
    * up to `waitMs` for a later generation.
    * @throws LeaseLost
    */
-  async assignment(membership: Membership, request: Omit<Schemas["AssignmentRequest"], "leaseId">): Promise<Schemas["AssignmentReply"]> {
+  async assignment(
+    membership: Membership,
+    request: Omit<Schemas["AssignmentRequest"], "leaseId"> & CallOptions,
+  ): Promise<Schemas["AssignmentReply"]> {
     const path = resourcePath("groups", checkLease(membership).grant.name, "assignment");
-    const { waitMs, ...body } = checkFields(request, ASSIGNMENT);
-    return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal: membership.signal, requestsLease: true }));
+    const { waitMs, signal: caller, ...body } = checkFields(request, ASSIGNMENT);
+    const { signal, dispose } = linkSignals(membership.signal, caller);
+    return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal, requestsLease: true }).finally(dispose));
   }
 
   /** Revokes a member's lease. Stop the member first, since it may not notice at once. */
-  async remove(name: string, member: string, reason?: string): Promise<void> {
+  async remove(name: string, member: string, options: AuditOptions = {}): Promise<void> {
+    const { reason, signal } = checkOptions(options, ["reason", "signal"]);
     await this.#requester.send({
       method: "DELETE",
       path: resourcePath("groups", name),
       query: { member: checkString("member", member), reason },
+      signal,
     });
   }
 
@@ -59,10 +66,11 @@ export class Groups {
    */
   async get(
     name: string,
-    options: { members?: number; after?: number; waitMs?: number; signal?: AbortSignal } = {},
+    options: { members?: number; after?: number; waitMs?: number } & CallOptions = {},
   ): Promise<Schemas["GroupReply"]> {
     const { waitMs, signal, ...query } = checkOptions(options, ["members", "after", "waitMs", "signal"]);
-    return this.#requester.json({ path: resourcePath("groups", name), query, waitMs, signal });
+    const waitKind = query.after === undefined ? "condition" : "standing";
+    return this.#requester.json({ path: resourcePath("groups", name), query, waitMs, waitKind, signal });
   }
 
   /** Lists the groups that have members and whose names start with `prefix`. */
@@ -71,7 +79,7 @@ export class Groups {
   }
 
   /** Yields the group's state and then its changes. It reconnects through outages until `signal` is aborted. */
-  watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["GroupReply"]>, void, undefined> {
-    return watchEvents(this.#requester, resourcePath("groups", name, "events"), signal);
+  watch(name: string, options: CallOptions = {}): AsyncGenerator<ServiceEvent<Schemas["GroupReply"]>, void, undefined> {
+    return watchEvents(this.#requester, resourcePath("groups", name, "events"), options);
   }
 }

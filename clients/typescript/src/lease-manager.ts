@@ -1,12 +1,13 @@
-import { checkCompleted, checkDuration } from "./arguments.js";
+import { checkCompleted, checkDuration, checkSignal } from "./arguments.js";
 import { now, onAbort } from "./clock.js";
 import { LeaseLost, OutcomeUnknown, type Schemas } from "./errors.js";
 import { type Grant, Lease, type LeaseOperations } from "./lease.js";
 import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
-import { readJson, type Request, type Response } from "./request.js";
+import { readJson, type Request, type Response, type WaitKind } from "./request.js";
 import type { Requester } from "./requester.js";
 import { RevocationListener } from "./revocation-listener.js";
+import { resourceOf } from "./routing.js";
 import { RunningWork } from "./work.js";
 
 const MAX_LEASES_PER_REQUEST = 1000;
@@ -31,7 +32,10 @@ export type WaitedGrant = Grant & { waitedMs: number };
 
 /** Acquires, renews and releases the leases of one client. */
 export class LeaseManager implements LeaseOperations {
-  readonly work = new RunningWork();
+  /** The running callbacks and `await using` blocks. */
+  readonly work = new RunningWork("callbacks");
+  /** The running message handlers. Their consumers renew their leases. */
+  readonly handlers = new RunningWork("handlers");
   readonly #requester: Requester;
   readonly #renewer: Renewer;
   /** The path of the request that acquired each lease. */
@@ -49,8 +53,8 @@ export class LeaseManager implements LeaseOperations {
   }
 
   /** Requests a lease, and renews it until it is released. Options other than those of `LeaseOptions` are sent as the request body. */
-  async acquire<G extends WaitedGrant>(path: string, options: AcquireOptions): Promise<Lease<G>> {
-    const { lease } = await this.request<G>(path, options);
+  async acquire<G extends WaitedGrant>(path: string, waitKind: WaitKind, options: AcquireOptions): Promise<Lease<G>> {
+    const { lease } = await this.request<G>(path, waitKind, options);
     if (!lease) {
       throw toError(clientProblem("http-200", "The response contains no lease. Check the URL and any proxy in between.", 200));
     }
@@ -59,7 +63,7 @@ export class LeaseManager implements LeaseOperations {
   }
 
   /** Like `acquire`, for a request that the service may satisfy without granting a lease. */
-  async request<G extends WaitedGrant>(path: string, options: AcquireOptions): Promise<{ reply: G; lease?: Lease<G> }> {
+  async request<G extends WaitedGrant>(path: string, waitKind: WaitKind, options: AcquireOptions): Promise<{ reply: G; lease?: Lease<G> }> {
     const { marginMs, ttlMs } = options;
     if (marginMs !== undefined && checkDuration("marginMs", marginMs) >= ((ttlMs ?? DEFAULT_TTL_MS) * 2) / 3) {
       throw new RangeError(
@@ -69,7 +73,7 @@ export class LeaseManager implements LeaseOperations {
 
     const { signal, dispose } = this.#requester.cancellation(options.signal);
     try {
-      return await this.track(this.#request<G>(path, { ...options, signal }));
+      return await this.track(this.#request<G>(path, waitKind, { ...options, signal }));
     } finally {
       dispose();
     }
@@ -87,7 +91,7 @@ export class LeaseManager implements LeaseOperations {
     } catch (cause) {
       await lease.release();
       if (lease.wasLost && !(cause instanceof LeaseLost)) {
-        throw new LeaseLost(clientProblem("lease-lost", "The lease was lost while the callback ran.", 410), { cause });
+        throw lease.lossError(cause);
       }
 
       throw cause;
@@ -111,6 +115,7 @@ export class LeaseManager implements LeaseOperations {
       if (error instanceof LeaseLost) {
         lease.markLost();
         this.#renewer.remove(lease);
+        throw lease.lossError(error);
       }
 
       throw error;
@@ -119,19 +124,21 @@ export class LeaseManager implements LeaseOperations {
 
   /** Ends a lease with a request other than a plain release. @throws LeaseLost */
   releaseWith(lease: Lease, request: Request & { body: object }): Promise<void> {
-    return this.withPendingRelease([lease], async () => {
+    return this.withPendingRelease([lease], request.signal, async () => {
       await this.sendAsHolder(lease, { ...request, servesLeases: true });
       this.forget(lease);
     });
   }
 
   /** Runs a request that may release the leases. `send` must call `forget` for each lease that it has released. */
-  async withPendingRelease<T>(leases: Lease[], send: () => Promise<T>): Promise<T> {
+  async withPendingRelease<T>(leases: Lease[], signal: AbortSignal | undefined, send: () => Promise<T>): Promise<T> {
+    checkSignal(signal);
+    signal?.throwIfAborted();
     leases.forEach((lease) => lease.beginPendingRelease());
     try {
       return await send();
     } catch (error) {
-      if (error instanceof OutcomeUnknown) {
+      if (error instanceof OutcomeUnknown || signal?.aborted) {
         // The request may have released the leases, so another client may hold their resources.
         leases.forEach((lease) => lease.markLost());
       }
@@ -148,7 +155,7 @@ export class LeaseManager implements LeaseOperations {
   }
 
   find(leaseId: string): Lease | undefined {
-    return this.work.find(leaseId) ?? this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
+    return this.handlers.find(leaseId) ?? this.work.find(leaseId) ?? this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
   }
 
   /** Stops renewing a lease that its holder has ended with another request, such as a transaction. */
@@ -161,8 +168,8 @@ export class LeaseManager implements LeaseOperations {
     this.work.begin(lease);
   }
 
-  async renew(lease: Lease): Promise<void> {
-    const response = await this.#requester.send({ ...renewRequest([lease.leaseId]), signal: lease.signal });
+  async renew(lease: Lease, signal: AbortSignal): Promise<void> {
+    const response = await this.#requester.send({ ...renewRequest([lease.leaseId]), signal });
     this.#renewer.apply([lease], readRenewal(response));
   }
 
@@ -194,7 +201,7 @@ export class LeaseManager implements LeaseOperations {
     }
   }
 
-  async #request<G extends WaitedGrant>(path: string, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
+  async #request<G extends WaitedGrant>(path: string, waitKind: WaitKind, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
     const { waitMs, marginMs, signal, ...body } = options;
     const waitEnd = now() + checkDuration("waitMs", waitMs ?? 0);
     const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, path));
@@ -205,6 +212,7 @@ export class LeaseManager implements LeaseOperations {
           path,
           body,
           waitMs: remainingMs,
+          waitKind,
           signal,
           onAbandoned,
           requestsLease: true,
@@ -214,7 +222,8 @@ export class LeaseManager implements LeaseOperations {
           return { reply };
         }
 
-        const lease = new Lease(reply, marginMs ?? reply.ttlMs / 5, response.sentAt + reply.waitedMs + reply.ttlMs, this);
+        const expiresAt = response.sentAt + reply.waitedMs + reply.ttlMs;
+        const lease = new Lease(resourceOf(path)!, reply, marginMs ?? reply.ttlMs / 5, expiresAt, this, this.#requester);
         if (lease.isHeld && !signal?.aborted) {
           this.#routes.set(lease, path);
           this.#renewer.add(lease);
@@ -263,7 +272,6 @@ export class LeaseManager implements LeaseOperations {
         body: { leaseIds: [leaseId] },
         signal: AbortSignal.timeout(Math.ceil(remainingMs)),
         endsLeases: true,
-        retryTooManyRequests: true,
       });
       // If the release was retried, "lost" may only mean that the first attempt already released the lease.
       return response.mayBeDuplicate || !readJson<Schemas["ReleaseLeasesReply"]>(response).lost.includes(leaseId);

@@ -1,8 +1,11 @@
-import { typeName } from "./arguments.js";
-import { MAX_TIMER_MS, now } from "./clock.js";
+import { checkOptions, typeName } from "./arguments.js";
+import { linkSignals, MAX_TIMER_MS, now, onAbort } from "./clock.js";
+import { inBackground } from "./environment.js";
 import { LeaseLost } from "./errors.js";
 import { hideField } from "./json.js";
+import type { Logger } from "./options.js";
 import { clientProblem } from "./problems.js";
+import type { CallOptions } from "./request.js";
 
 /** The part of a lease that protected work needs. Tests can pass their own implementation. */
 export interface Held {
@@ -25,7 +28,7 @@ export interface Grant {
 export interface LeaseOperations {
   /** Records that a block owns the lease until it is released. */
   beginWork?(lease: Lease): void;
-  renew(lease: Lease): Promise<void>;
+  renew(lease: Lease, signal: AbortSignal): Promise<void>;
   /** Never rejects. Returns false if the service reports that the lease had already ended. */
   release(lease: Lease, remainingMs: number): Promise<boolean>;
 }
@@ -39,6 +42,10 @@ export interface LeaseOperations {
 export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   readonly #controller = new AbortController();
   readonly #operations: LeaseOperations;
+  /** What the lease is for, such as `locks/report`. */
+  readonly #resource: string;
+  /** Unset once the loss has been logged. */
+  #logger: Logger | undefined;
   #state: "held" | "lost" | "released" = "held";
   #releasing: Promise<void> | undefined;
   #lossReported = false;
@@ -55,12 +62,15 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   readonly marginMs: number;
 
   /** @internal */
-  constructor(grant: G, marginMs: number, expiresAt: number, operations: LeaseOperations) {
+  constructor(resource: string, grant: G, marginMs: number, expiresAt: number, operations: LeaseOperations, logger: Logger) {
+    this.#resource = resource;
     this.grant = hideField(grant, "leaseId");
     this.marginMs = marginMs;
     this.#expiresAt = expiresAt;
     this.#operations = operations;
     this.#scheduleExpiry();
+    // A lease that is too old on arrival never reaches the application, so that is not logged as a loss.
+    this.#logger = this.#state === "held" ? logger : undefined;
   }
 
   /** The secret that renews and releases the lease. It is omitted when the lease is logged or serialized. */
@@ -88,8 +98,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   /** False once the lease has been lost or released. */
   get isHeld(): boolean {
     if (this.#state === "held" && this.remainingMs <= this.marginMs) {
-      this.#state = "lost";
-      this.#abort();
+      this.confirmLost();
     }
 
     return this.#state === "held";
@@ -111,9 +120,10 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
    * Renews the lease now, which confirms with the service that it is still held. Renewal is automatic, so this is rarely needed.
    * @throws LeaseLost
    */
-  async renew(): Promise<void> {
+  async renew(options: CallOptions = {}): Promise<void> {
     this.check();
-    await this.#operations.renew(this);
+    const { signal, dispose } = linkSignals(this.signal, checkOptions(options, ["signal"]).signal);
+    await this.#operations.renew(this, signal).finally(dispose);
     if (this.#isRenewalRejected) {
       // The caller asked for a confirmation, so a pending release must not defer the loss.
       this.markLost();
@@ -122,10 +132,17 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     this.check();
   }
 
-  /** Releases the lease. It can be called repeatedly and never rejects: if the service is unreachable, the lease expires. */
-  release(): Promise<void> {
+  /**
+   * Releases the lease. It can be called repeatedly and never rejects: if the service is unreachable, the lease expires. When
+   * `options.signal` is aborted, the call resolves, and the release continues in the background.
+   */
+  release(options?: CallOptions): Promise<void> {
     this.#releasing ??= this.#release();
-    return this.#releasing;
+    const releasing = this.#releasing;
+    return new Promise((resolve) => {
+      const unsubscribe = onAbort(options?.signal, () => resolve());
+      void releasing.finally(unsubscribe).then(resolve);
+    });
   }
 
   /**
@@ -169,7 +186,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   /** Reports the lease as lost, but lets renewals continue, so that no other holder starts beside the work. @internal */
   stopWork(): void {
     if (this.isHeld) {
-      const detail = "The work was asked to stop, because its client was closed or its consumer was stopped.";
+      const detail = `The work under the lease on ${this.#resource} must stop, because its client was closed or its consumer was stopped.`;
       this.#endError = new LeaseLost(clientProblem("lease-lost", detail, 410));
       this.#isStopping = true;
       this.#state = "lost";
@@ -194,8 +211,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   /** Records that the service no longer knows the lease. @internal */
   markLost(): void {
     if (this.#state === "held") {
-      this.#state = "lost";
-      this.#abort();
+      this.confirmLost();
     }
 
     this.#expireNow();
@@ -241,11 +257,29 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     this.#expireNow();
   }
 
+  /** Records and logs a loss, even if the holder has already given up the lease. @internal */
+  confirmLost(): void {
+    if (this.#state !== "lost") {
+      this.#state = "lost";
+      this.#endError = undefined;
+    }
+
+    const logger = this.#logger;
+    this.#logger = undefined;
+    this.#abort();
+    inBackground(() => logger?.warn(`lost the lease on ${this.#resource}: it has expired or was revoked.`));
+  }
+
+  /** The error for work or a request that failed with `cause` after the lease had ended. @internal */
+  lossError(cause: unknown): LeaseLost {
+    return new LeaseLost(this.#abort().problem, { cause });
+  }
+
   async #release(): Promise<void> {
     const { remainingMs } = this;
     this.markReleased();
     if (!(await this.#operations.release(this, remainingMs))) {
-      this.#state = "lost";
+      this.confirmLost();
     }
   }
 
@@ -257,7 +291,8 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   /** Aborts `signal` unless it already is, and returns the error that describes the end of the lease. */
   #abort(): LeaseLost {
     const what = this.#state === "lost" ? "has expired or was revoked" : "was released";
-    this.#endError ??= new LeaseLost(clientProblem("lease-lost", `The lease ${what}. Another client may hold the resource.`, 410));
+    const detail = `The lease on ${this.#resource} ${what}. Another client may hold the resource.`;
+    this.#endError ??= new LeaseLost(clientProblem("lease-lost", detail, 410));
     this.#controller.abort(this.#endError);
     return this.#endError;
   }

@@ -1,4 +1,6 @@
-export interface ListOptions {
+import type { CallOptions } from "./request.js";
+
+export interface ListOptions extends CallOptions {
   /** With `/`, lists only one level of the name hierarchy, like a directory listing. */
   delimiter?: "/";
 }

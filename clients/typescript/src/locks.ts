@@ -5,7 +5,7 @@ import { checkFields, LOCK } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type LockOptions = LeaseOptions & Omit<Schemas["AcquireRequest"], "waitMs">;
@@ -30,19 +30,20 @@ export class Locks {
    */
   async acquire(name: string, options: LockOptions = {}): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
-    return this.#leases.acquire(resourcePath("locks", name, "acquire"), { owner: this.#owner, ...checkFields(options, LOCK) });
+    return this.#leases.acquire(resourcePath("locks", name, "acquire"), "competing", { owner: this.#owner, ...checkFields(options, LOCK) });
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */
-  async verify(name: string, fencingToken: number): Promise<boolean> {
+  async verify(name: string, fencingToken: number, options: CallOptions = {}): Promise<boolean> {
     const path = resourcePath("locks", name, "verify");
     const body = checkExactIntegers({ fencingToken });
-    return (await this.#requester.json<Schemas["VerifyReply"]>({ method: "POST", path, body, idempotent: true })).valid;
+    const request = { method: "POST", path, body, idempotent: true, ...signalAndQuery(options) } as const;
+    return (await this.#requester.json<Schemas["VerifyReply"]>(request)).valid;
   }
 
   /** Returns the lock's holders and waiters. */
-  async get(name: string): Promise<Schemas["LockReply"]> {
-    return this.#requester.json({ path: resourcePath("locks", name) });
+  async get(name: string, options: CallOptions = {}): Promise<Schemas["LockReply"]> {
+    return this.#requester.json({ path: resourcePath("locks", name), ...signalAndQuery(options) });
   }
 
   /** Lists the held locks whose names start with `prefix`. */
@@ -51,12 +52,12 @@ export class Locks {
   }
 
   /** Yields the lock's state and then its changes. It reconnects through outages until `signal` is aborted. */
-  watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["LockReply"]>, void, undefined> {
-    return watchEvents(this.#requester, resourcePath("locks", name, "events"), signal);
+  watch(name: string, options: CallOptions = {}): AsyncGenerator<ServiceEvent<Schemas["LockReply"]>, void, undefined> {
+    return watchEvents(this.#requester, resourcePath("locks", name, "events"), options);
   }
 
   /** Revokes the leases of all holders. Stop the holders first, since they may not notice at once. */
-  async forceRelease(name: string, reason?: string): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: resourcePath("locks", name), query: { reason } });
+  async forceRelease(name: string, options: AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("locks", name), ...signalAndQuery(options, "reason") });
   }
 }

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
-import { BlockList, isIP, type Socket } from "node:net";
+import net, { BlockList, isIP, type Socket } from "node:net";
 import { devNull } from "node:os";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
@@ -9,6 +9,12 @@ import { getProxyForUrl } from "proxy-from-env";
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { onAbort } from "./clock.js";
 import { isOutOfFiles } from "./problems.js";
+
+// The types are those of Node.js 18, which lack this function.
+const { getDefaultAutoSelectFamilyAttemptTimeout } = net as typeof net & { getDefaultAutoSelectFamilyAttemptTimeout(): number };
+
+/** Allows for one lost SYN, which is resent after a second. */
+const CONNECT_TIMEOUT_MS = 1_500;
 
 const localAddresses = new BlockList();
 localAddresses.addSubnet("127.0.0.0", 8);
@@ -42,7 +48,9 @@ export function createNodeTransport(): Transport {
 
 /** An agent opens a connection for every concurrent request, so waiting calls never delay a renewal or a release. */
 function createAgent(url: URL): http.Agent {
-  const options = { keepAlive: true };
+  // Whatever the process's default, Node.js must move on to the next address before `limitConnect` ends the whole attempt.
+  const autoSelectFamilyAttemptTimeout = Math.min(getDefaultAutoSelectFamilyAttemptTimeout(), CONNECT_TIMEOUT_MS - 100);
+  const options = { keepAlive: true, autoSelectFamilyAttemptTimeout };
   const proxy = isLoopback(url.hostname) ? "" : getProxyForUrl(url.origin);
   if (url.protocol === "https:") {
     return proxy ? new HttpsProxyAgent(proxy, options) : new https.Agent(options);
@@ -68,6 +76,29 @@ function realCause(error: NodeJS.ErrnoException): unknown {
   }
 
   return error;
+}
+
+/** Gives each TCP connect of a new socket `CONNECT_TIMEOUT_MS`. The DNS lookup and the TLS handshake do not count. */
+function limitConnect(socket: Socket, host: string): void {
+  let timer: NodeJS.Timeout | undefined;
+  let giveUp: NodeJS.Immediate | undefined;
+  const stop = () => {
+    clearTimeout(timer);
+    clearImmediate(giveUp);
+  };
+  const restart = () => {
+    stop();
+    timer = setTimeout(() => {
+      // After the event loop was blocked, timers run before I/O. The connect may long have succeeded, so let the loop poll once.
+      giveUp = setImmediate(() => socket.destroy(new Error("the connect timed out")));
+    }, CONNECT_TIMEOUT_MS);
+  };
+
+  socket.on("connectionAttempt", restart).once("connect", stop).once("close", stop);
+  if (isIP(host)) {
+    // Without a lookup, the connect has already begun.
+    restart();
+  }
 }
 
 function send(
@@ -108,6 +139,15 @@ function send(
     });
     // Nothing is written before the connection is established, so a failure up to that point cannot have changed anything.
     request.once("socket", (socket: Socket & { secureConnecting?: boolean }) => {
+      if (socket.connecting) {
+        limitConnect(socket, request.host);
+      }
+
+      if (!attempt.keepsProcessAlive) {
+        // The agent undoes this when it reuses the socket.
+        socket.unref();
+      }
+
       if (socket.secureConnecting || socket.connecting) {
         socket.once(socket.secureConnecting ? "secureConnect" : "connect", write);
       } else if (!socket.destroyed) {

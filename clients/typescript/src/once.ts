@@ -2,7 +2,7 @@ import { checkCallback, checkCompleted } from "./arguments.js";
 import { checkFields, ONCE } from "./fields.js";
 import type { LeaseManager, WaitedGrant } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
-import { resourcePath } from "./request.js";
+import { type AuditOptions, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export interface OnceOptions {
@@ -13,7 +13,7 @@ export interface OnceOptions {
   /** How long to wait for another client that is computing the value. Default: 10,000. */
   waitMs?: number;
   /** Cancels the wait. If it is aborted while `compute` runs, the call waits for `compute`, discards the value and rejects. */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
 }
 
 /**
@@ -41,7 +41,7 @@ export class Once {
     const { ttlMs, leaseMs, waitMs = 10_000, signal } = checkFields(options, ONCE);
     const path = resourcePath("once", name);
     const request = { ttlMs: leaseMs, waitMs, owner: this.#owner, signal };
-    const { reply, lease } = await this.#leases.request<WaitedGrant & { value: T }>(path, request);
+    const { reply, lease } = await this.#leases.request<WaitedGrant & { value: T }>(path, "competing", request);
     if (!lease) {
       return reply.value;
     }
@@ -59,7 +59,7 @@ export class Once {
   }
 
   /** Invalidates the cached value, so that the next call computes it again. */
-  async remove(name: string, reason?: string): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: resourcePath("once", name), query: { reason } });
+  async remove(name: string, options: AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("once", name), ...signalAndQuery(options, "reason") });
   }
 }

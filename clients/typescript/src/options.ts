@@ -11,26 +11,21 @@ export interface Logger {
 export interface ClientOptions extends CredentialOptions {
   /**
    * The base URL of the service, which may include a path. With several URLs, as an array or separated by commas, the client routes by
-   * resource and fails over. Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
+   * resource and fails over. They must belong to one installation. Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
    */
   url?: string | URL | readonly (string | URL)[] | undefined;
   /** How long a call is retried while the service is unavailable. A call with a longer `waitMs` is retried for that long. Default: 30,000. */
   retryTimeoutMs?: number;
-  /**
-   * Whether calls without a `waitMs` are retried after a quota error (status 429), once `Retry-After` has passed. Calls with a `waitMs`,
-   * and calls that an overloaded service rejects, are always retried. Default: false.
-   */
-  retryTooManyRequests?: boolean;
   /** The name that others see as the holder of a lock, as a candidate or as a group member. Default: `host:pid`. */
   owner?: string | undefined;
-  /** Receives warnings about outages, failed handlers and lost leadership. Default: `console`. */
+  /** Receives warnings about outages, failed handlers and lost leases. Default: `console`. */
   logger?: Logger;
   /** Replaces the HTTP transport, for example in tests. Proxy support is then up to this function. */
   fetch?: typeof fetch;
 }
 
 const CREDENTIAL_NAMES = ["key", "keyFile", "clientCertFile", "clientKeyFile", "caFile"];
-const OPTION_NAMES = ["url", ...CREDENTIAL_NAMES, "retryTimeoutMs", "retryTooManyRequests", "owner", "logger", "fetch"];
+const OPTION_NAMES = ["url", ...CREDENTIAL_NAMES, "retryTimeoutMs", "owner", "logger", "fetch"];
 
 export type Settings = ReturnType<typeof resolveOptions>;
 
@@ -57,7 +52,6 @@ export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
     fetch: options.fetch,
     owner: checkString("owner", options.owner ?? defaultOwner()),
     retryTimeoutMs: checkDuration("retryTimeoutMs", options.retryTimeoutMs ?? 30_000),
-    retryTooManyRequests: options.retryTooManyRequests ?? false,
   };
 }
 

@@ -55,6 +55,16 @@ export function isTransient(problem: Schemas["Problem"]): boolean {
   );
 }
 
+/** Distinguishes a limit on storage from throttling, whose `Retry-After` is shorter. */
+export function isStoreFull({ code, retryAfterMs }: Schemas["Problem"]): boolean {
+  return code === "quota-exceeded" && (retryAfterMs ?? 0) >= 5_000;
+}
+
+/** Whether a try got a rejection that a wait may outlast. */
+export function isBusy(problem: Schemas["Problem"]): boolean {
+  return !isTransient(problem) && (problem.status === 404 || problem.status === 409 || problem.code === "rate-limited");
+}
+
 /** Whether another instance may do better. */
 export function isInstanceFailure(problem: Schemas["Problem"]): boolean {
   return problem.code === "unreachable" || (problem.status >= 502 && problem.status <= 504) || isFromProxy(problem);
@@ -65,10 +75,15 @@ export function leavesOutcomeUnknown(problem: Schemas["Problem"]): boolean {
   return isFromProxy(problem) || problem.status === 504 || problem.code === "idempotency-in-progress";
 }
 
+/** The system error behind a failed request. Deno's errors have only a message. */
+export function systemError(error: unknown): { code?: string; message?: string } {
+  return Object(Object(error).cause ?? error);
+}
+
 /** Whether the limit on open files caused the error. */
 export function isOutOfFiles(error: unknown): boolean {
-  const { code } = Object(Object(error).cause ?? error) as { code?: string };
-  return code === "EMFILE" || code === "ENFILE";
+  const { code, message = "" } = systemError(error);
+  return code === "EMFILE" || code === "ENFILE" || /Too many open files/.test(message);
 }
 
 /** Browsers report a redirect as status 0. */

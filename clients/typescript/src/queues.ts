@@ -1,13 +1,14 @@
 import { checkOptions } from "./arguments.js";
 import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, returnAbandoned } from "./consumer.js";
 import type { Schemas } from "./errors.js";
-import { checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
+import { CALL, checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { pathSegment, readJson, resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, pathSegment, readJson, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
+import type { RunningConsumers } from "./running-consumers.js";
 
-export interface TraceOptions {
+export interface TraceOptions extends CallOptions {
   /** A W3C trace context, which the consumer receives. An invalid value is ignored. */
   traceparent?: string | undefined;
 }
@@ -28,12 +29,14 @@ export interface EnqueueResult {
 export class Queues {
   readonly #requester: Requester;
   readonly #leases: LeaseManager;
+  readonly #consumers: RunningConsumers;
   readonly #owner: string;
 
   /** @internal */
-  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+  constructor(requester: Requester, leases: LeaseManager, consumers: RunningConsumers, owner: string) {
     this.#requester = requester;
     this.#leases = leases;
+    this.#consumers = consumers;
     this.#owner = owner;
   }
 
@@ -43,18 +46,18 @@ export class Queues {
       throw new TypeError("body must not be undefined. Use null for a message without content.");
     }
 
-    const { traceparent, ...message } = checkOptions(options);
-    return (await this.enqueueAll(name, [{ ...message, body }], { traceparent }))[0]!;
+    const { traceparent, signal, ...message } = checkOptions(options);
+    return (await this.enqueueAll(name, [{ ...message, body }], { traceparent, signal }))[0]!;
   }
 
   /** Enqueues up to 100 messages, all or none, and returns a result for each. */
   async enqueueAll(name: string, messages: Schemas["NewMessage"][], options: TraceOptions = {}): Promise<EnqueueResult[]> {
     messages.forEach((message) => checkFields(message, MESSAGE));
-    const { traceparent = "" } = checkFields(options, { traceparent: "string" });
+    const { traceparent = "", signal } = checkFields(options, { traceparent: "string", ...CALL });
     // The service validates the value, but other characters could make the request impossible to send.
     const headers = /^[0-9a-f-]{55}$/.test(traceparent) ? { traceparent } : {};
     const path = resourcePath("queues", name, "enqueue");
-    const reply = await this.#requester.json<Schemas["EnqueueReply"]>({ method: "POST", path, body: { messages }, headers });
+    const reply = await this.#requester.json<Schemas["EnqueueReply"]>({ method: "POST", path, body: { messages }, headers, signal });
     return reply.messageIds!.map((messageId, index) => ({ messageId, duplicate: reply.duplicates![index]! }));
   }
 
@@ -69,20 +72,22 @@ export class Queues {
    * 10 s.
    */
   async consume<T = unknown>(name: string, handler: Handler<T>, options: ConsumeOptions = {}): Promise<void> {
-    await new Consumer<T>(this.#requester, this.#leases, this.#owner, name, handler, options).run();
+    const consumer = new Consumer<T>(this.#requester, this.#leases, this.#owner, name, handler, options);
+    await this.#consumers.run(options.signal, (signal) => consumer.run(signal));
   }
 
   /**
    * Leases up to `max` messages, waiting up to `waitMs` for the first. Unlike `consume`, it does not extend their leases: call `ack`,
    * `nack` or `extend` within `leaseMs`.
    */
-  async dequeue<T = unknown>(name: string, request: Schemas["DequeueRequest"] = {}, signal?: AbortSignal): Promise<Message<T>[]> {
-    const { waitMs, ...body } = checkFields(request, DEQUEUE);
+  async dequeue<T = unknown>(name: string, request: Schemas["DequeueRequest"] & CallOptions = {}): Promise<Message<T>[]> {
+    const { waitMs, signal, ...body } = checkFields(request, DEQUEUE);
     const response = await this.#requester.send({
       method: "POST",
       path: resourcePath("queues", name, "dequeue"),
       body: { owner: this.#owner, ...body },
       waitMs,
+      waitKind: "competing",
       signal,
       requestsLease: true,
       onAbandoned: (replay) => void this.#leases.track(returnAbandoned(this.#requester, name, replay)),
@@ -91,8 +96,8 @@ export class Queues {
   }
 
   /** Acknowledges messages, which deletes them. `lost` in the result lists the leases that had already expired. */
-  async ack(name: string, leaseIds: string[]): Promise<Schemas["AckReply"]> {
-    return this.#settle(name, "ack", { leaseIds }, { acked: leaseIds.length, lost: [] });
+  async ack(name: string, leaseIds: string[], options: CallOptions = {}): Promise<Schemas["AckReply"]> {
+    return this.#settle(name, "ack", { leaseIds, ...checkFields(options, CALL) }, { acked: leaseIds.length, lost: [] });
   }
 
   /**
@@ -102,31 +107,33 @@ export class Queues {
   async nack(
     name: string,
     leaseIds: string[],
-    options: Partial<Omit<Schemas["NackRequest"], "leaseIds">> = {},
+    options: Partial<Omit<Schemas["NackRequest"], "leaseIds">> & CallOptions = {},
   ): Promise<Schemas["NackReply"]> {
     return this.#settle(name, "nack", { leaseIds, ...checkFields(options, NACK) }, { nacked: leaseIds.length, lost: [] });
   }
 
   /** Restarts the leases of dequeued messages. */
-  async extend(name: string, leaseIds: string[], leaseMs?: number): Promise<Schemas["ExtendReply"]> {
+  async extend(name: string, leaseIds: string[], options: { leaseMs?: number } & CallOptions = {}): Promise<Schemas["ExtendReply"]> {
+    const { leaseMs, signal } = checkFields(options, { leaseMs: "integer", ...CALL });
     return this.#requester.json({
       method: "POST",
       path: resourcePath("queues", name, "extend"),
       body: { leaseIds, leaseMs },
+      signal,
       idempotent: true,
       servesLeases: true,
     });
   }
 
   /** Sets the queue's settings, and creates the queue if necessary. */
-  async set(name: string, settings: Schemas["SetQueueRequest"], reason?: string): Promise<Schemas["QueueReply"]> {
+  async set(name: string, settings: Schemas["SetQueueRequest"], options: AuditOptions = {}): Promise<Schemas["QueueReply"]> {
     const body = checkFields(settings, QUEUE);
-    return this.#requester.json({ method: "PUT", path: resourcePath("queues", name), query: { reason }, body });
+    return this.#requester.json({ method: "PUT", path: resourcePath("queues", name), ...signalAndQuery(options, "reason"), body });
   }
 
   /** Returns the queue's settings and message counts. */
-  async get(name: string): Promise<Schemas["QueueReply"]> {
-    return this.#requester.json({ path: resourcePath("queues", name) });
+  async get(name: string, options: CallOptions = {}): Promise<Schemas["QueueReply"]> {
+    return this.#requester.json({ path: resourcePath("queues", name), ...signalAndQuery(options) });
   }
 
   /** Lists the queues whose names start with `prefix`. */
@@ -135,13 +142,13 @@ export class Queues {
   }
 
   /** Lists messages without leasing them. `state` is `ready`, `delayed`, `leased` or `dead`; by default all are listed. */
-  messages(name: string, state?: string): Listing<Schemas["QueueMessageReply"]> {
-    return this.#requester.pages(resourcePath("queues", name, "messages"), { state });
+  messages(name: string, options: { state?: string } & CallOptions = {}): Listing<Schemas["QueueMessageReply"]> {
+    return this.#requester.pages({ path: resourcePath("queues", name, "messages"), ...signalAndQuery(options, "state") });
   }
 
   /** Returns a message and its recent deliveries. @throws NotFound */
-  async message(name: string, messageId: string): Promise<Schemas["QueueMessageReply"]> {
-    return this.#requester.json({ path: messagePath(name, messageId) });
+  async message(name: string, messageId: string, options: CallOptions = {}): Promise<Schemas["QueueMessageReply"]> {
+    return this.#requester.json({ path: messagePath(name, messageId), ...signalAndQuery(options) });
   }
 
   /** Reschedules a message or dead letter, or changes its priority. Returns undefined if the message has been processed since. */
@@ -149,58 +156,68 @@ export class Queues {
     name: string,
     messageId: string,
     change: Schemas["ChangeMessageRequest"],
-    reason?: string,
+    options: AuditOptions = {},
   ): Promise<Schemas["QueueMessageReply"] | undefined> {
     const body = checkFields(change, MESSAGE_CHANGE);
-    return this.#requester.json({ method: "PATCH", path: messagePath(name, messageId), query: { reason }, body });
+    return this.#requester.json({ method: "PATCH", path: messagePath(name, messageId), ...signalAndQuery(options, "reason"), body });
   }
 
   /** Deletes a message. A leased message is deleted only with `force`. */
-  async removeMessage(name: string, messageId: string, options: { force?: boolean; reason?: string } = {}): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: messagePath(name, messageId), query: checkOptions(options, ["force", "reason"]) });
+  async removeMessage(name: string, messageId: string, options: { force?: boolean } & AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: messagePath(name, messageId), ...signalAndQuery(options, "force", "reason") });
   }
 
   /** Moves dead letters back into the queue, all or those in `messageIds`, and returns how many were moved. */
-  async redrive(name: string, options: Schemas["RedriveRequest"] & { reason?: string } = {}): Promise<number> {
-    const { reason, ...body } = checkFields(options, REDRIVE);
-    return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, reason)).redriven;
+  async redrive(name: string, options: Schemas["RedriveRequest"] & AuditOptions = {}): Promise<number> {
+    const { reason, signal, ...body } = checkFields(options, REDRIVE);
+    return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, { reason, signal })).redriven;
   }
 
   /** Deletes all messages in the given state and returns their number. Leased messages remain. */
-  async purge(name: string, state: Schemas["PurgedState"], reason?: string): Promise<number> {
-    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", { state }, reason)).purged;
+  async purge(name: string, state: Schemas["PurgedState"], options: AuditOptions = {}): Promise<number> {
+    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", { state }, options)).purged;
   }
 
   /** Stops delivery to all consumers until `resume` is called. The queue still accepts messages. */
-  async pause(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
-    return this.#post(name, "pause", undefined, reason);
+  async pause(name: string, options: AuditOptions = {}): Promise<Schemas["QueueReply"]> {
+    return this.#post(name, "pause", undefined, options);
   }
 
   /** Resumes delivery after `pause`. */
-  async resume(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
-    return this.#post(name, "resume", undefined, reason);
+  async resume(name: string, options: AuditOptions = {}): Promise<Schemas["QueueReply"]> {
+    return this.#post(name, "resume", undefined, options);
   }
 
   /** Deletes the queue and all its messages. */
-  async remove(name: string, reason?: string): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: resourcePath("queues", name), query: { reason } });
+  async remove(name: string, options: AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("queues", name), ...signalAndQuery(options, "reason") });
   }
 
   /** After an attempt with an unknown outcome, a lost lease may only mean that this attempt ended it, so the result is `allSettled`. */
-  #settle<T extends { lost: string[] }>(name: string, operation: "ack" | "nack", body: { leaseIds: string[] }, allSettled: T): Promise<T> {
+  #settle<T extends { lost: string[] }>(
+    name: string,
+    operation: "ack" | "nack",
+    { signal, ...body }: { leaseIds: string[] } & CallOptions,
+    allSettled: T,
+  ): Promise<T> {
     const path = resourcePath("queues", name, operation);
     // If a handler settles its own message, the consumer must not do so again.
-    const handled = body.leaseIds.flatMap((leaseId) => this.#leases.work.find(leaseId) ?? []);
-    return this.#leases.withPendingRelease(handled, async () => {
-      const response = await this.#requester.send({ method: "POST", path, body, endsLeases: true });
+    const handled = body.leaseIds.flatMap((leaseId) => this.#leases.handlers.find(leaseId) ?? []);
+    return this.#leases.withPendingRelease(handled, signal, async () => {
+      const response = await this.#requester.send({ method: "POST", path, body, signal, endsLeases: true });
       const reply = response.mayBeDuplicate ? allSettled : readJson<T>(response);
       handled.filter((lease) => !reply.lost.includes(lease.leaseId)).forEach((lease) => this.#leases.forget(lease));
       return reply;
     });
   }
 
-  #post<T>(name: string, operation: string, body: object | undefined, reason?: string): Promise<T> {
-    return this.#requester.json({ method: "POST", path: resourcePath("queues", name, operation), query: { reason }, body });
+  #post<T>(name: string, operation: string, body: object | undefined, options: AuditOptions): Promise<T> {
+    return this.#requester.json({
+      method: "POST",
+      path: resourcePath("queues", name, operation),
+      ...signalAndQuery(options, "reason"),
+      body,
+    });
   }
 }
 

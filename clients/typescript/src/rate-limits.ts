@@ -1,7 +1,7 @@
 import type { Schemas } from "./errors.js";
-import { checkFields, TAKE } from "./fields.js";
+import { CALL, checkFields, TAKE } from "./fields.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 
 /**
@@ -17,22 +17,24 @@ export class RateLimits {
   }
 
   /** Consumes `cost` units, 1 by default. @throws RateLimited if they are not available within `waitMs`, which is at most 100,000. */
-  async take(name: string, request: Schemas["TakeRateLimitRequest"], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"]> {
-    const { waitMs, ...body } = checkFields(request, TAKE);
-    return this.#requester.json({ method: "POST", path: resourcePath("rate-limits", name, "take"), body, waitMs, signal });
+  async take(name: string, request: Schemas["TakeRateLimitRequest"] & CallOptions): Promise<Schemas["TakeRateLimitReply"]> {
+    const { waitMs, signal, ...body } = checkFields(request, TAKE);
+    const path = resourcePath("rate-limits", name, "take");
+    return this.#requester.json({ method: "POST", path, body, waitMs, waitKind: "competing", signal });
   }
 
   /**
-   * Refunds unused units. Call it in the same window in which the units were taken. In a later window, it would refund units that other
-   * clients have consumed.
+   * Refunds `cost` unused units, 1 by default. Call it in the same window in which the units were taken. In a later window, it would refund
+   * units that other clients have consumed.
    */
-  async giveBack(name: string, cost = 1): Promise<void> {
-    await this.#requester.send({ method: "POST", path: resourcePath("rate-limits", name, "give-back"), body: { cost } });
+  async giveBack(name: string, options: { cost?: number } & CallOptions = {}): Promise<void> {
+    const { cost = 1, signal } = checkFields(options, { cost: "int64", ...CALL });
+    await this.#requester.send({ method: "POST", path: resourcePath("rate-limits", name, "give-back"), body: { cost }, signal });
   }
 
   /** Returns the remaining capacity without consuming any. */
-  async get(name: string): Promise<Schemas["RateLimitReply"]> {
-    return this.#requester.json({ path: resourcePath("rate-limits", name) });
+  async get(name: string, options: CallOptions = {}): Promise<Schemas["RateLimitReply"]> {
+    return this.#requester.json({ path: resourcePath("rate-limits", name), ...signalAndQuery(options) });
   }
 
   /** Lists the recently used limits whose names start with `prefix`. */
@@ -41,7 +43,7 @@ export class RateLimits {
   }
 
   /** Restores the limit's full capacity. */
-  async reset(name: string, reason?: string): Promise<void> {
-    await this.#requester.send({ method: "DELETE", path: resourcePath("rate-limits", name), query: { reason } });
+  async reset(name: string, options: AuditOptions = {}): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("rate-limits", name), ...signalAndQuery(options, "reason") });
   }
 }

@@ -1,4 +1,5 @@
 import { now } from "./clock.js";
+import { inBackground } from "./environment.js";
 import type { Lease } from "./lease.js";
 
 /** The result of one renewal request. `ttls` maps each renewed lease id to its TTL from `sentAt`. Missing leases are lost. */
@@ -121,7 +122,7 @@ export class Renewer {
     clearTimeout(this.#timer);
     this.#wakesAt = [...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b), Infinity);
     if (this.size > 0) {
-      this.#timer = setTimeout(() => this.#sendDue(), Math.max(1, this.#wakesAt - now()));
+      this.#timer = setTimeout(() => inBackground(() => this.#sendDue()), Math.max(1, this.#wakesAt - now()));
       // A held lease has its own timer, which keeps the process alive. Work that never ends after `stopWork` must not do that.
       this.#timer.unref?.();
     }

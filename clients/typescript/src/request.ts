@@ -3,6 +3,14 @@ import type { Schemas } from "./errors.js";
 import { parseJson } from "./json.js";
 import { clientProblem, toError } from "./problems.js";
 
+/**
+ * Selects the rules of "Waits" in clients/README.md that apply to a call.
+ * - `standing`: a consumer, a candidate or a poll for a change. It is sent at once.
+ * - `condition`: it may try first, but never queues, because a later call may be satisfied sooner.
+ * - `competing`: it may try first, and queues behind the other calls for its resource.
+ */
+export type WaitKind = "standing" | "condition" | "competing";
+
 /** One API call, which may be sent several times. */
 export interface Request {
   method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -16,6 +24,8 @@ export interface Request {
   headers?: Record<string, string>;
   /** How long the service may delay its response; may be `Infinity`. It is added to the body, or to the query of a GET. */
   waitMs?: number | null | undefined;
+  /** Default: `standing`. */
+  waitKind?: WaitKind;
   signal?: AbortSignal | undefined;
   /** Set for writes that are safe to apply twice. They are sent without an idempotency key, so the service stores no record of them. */
   idempotent?: boolean;
@@ -31,8 +41,8 @@ export interface Request {
   endsLeases?: boolean;
   /** Set for a renewal, an extension or another write that may end a lease. Like a release, it does not queue behind ordinary calls. */
   servesLeases?: boolean;
-  /** Retry status 429 even though the request does not wait. */
-  retryTooManyRequests?: boolean;
+  /** Set for a try, which is retried at least until its call's wait ends, on the clock of `now()`. */
+  retryUntil?: number;
   /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */
   retryForever?: boolean;
   /**
@@ -55,6 +65,30 @@ export interface Response {
   mayBeDuplicate?: boolean;
 }
 
+/** The options of every call. */
+export interface CallOptions {
+  /**
+   * Cancels the call, which then rejects with the signal's reason. A write may or may not have been applied. For a deadline, pass
+   * `AbortSignal.timeout(ms)`.
+   */
+  signal?: AbortSignal | undefined;
+}
+
+/** The options of an administrative call. */
+export interface AuditOptions extends CallOptions {
+  /** Recorded in the service's audit log. */
+  reason?: string | undefined;
+}
+
+/** Splits options into the signal and the named query parameters, and rejects any other option. */
+export function signalAndQuery<T extends CallOptions>(
+  options: T,
+  ...parameters: (keyof T & string)[]
+): Required<Pick<Request, "signal" | "query">> {
+  const { signal, ...query } = checkOptions<CallOptions>(options, [...parameters, "signal"]);
+  return { signal, query };
+}
+
 /** Makes a write conditional. If the condition does not hold, the call throws `PreconditionFailed` and changes nothing. */
 export interface Conditions {
   /** Write only if the current value has this `etag`. `*` matches any existing value. */
@@ -63,8 +97,13 @@ export interface Conditions {
   ifNoneMatch?: "*";
 }
 
-export function conditionHeaders(conditions: Conditions): Record<string, string> {
-  const { ifMatch, ifNoneMatch } = checkOptions(conditions, ["ifMatch", "ifNoneMatch"]);
+/** Converts the options of a conditional administrative write, and rejects any other option. */
+export function conditionalWrite(options: Conditions & AuditOptions): Pick<Request, "signal" | "query" | "headers"> {
+  const { signal, reason, ...conditions } = checkOptions(options, ["ifMatch", "ifNoneMatch", "reason", "signal"]);
+  return { signal, query: { reason }, headers: conditionHeaders(conditions) };
+}
+
+export function conditionHeaders({ ifMatch, ifNoneMatch }: Conditions): Record<string, string> {
   return {
     ...(ifMatch !== undefined && { "If-Match": checkString("ifMatch", ifMatch) }),
     ...(ifNoneMatch !== undefined && { "If-None-Match": checkString("ifNoneMatch", ifNoneMatch) }),

@@ -1,31 +1,31 @@
-import { checkDuration, checkOptions, checkSignal, checkString } from "./arguments.js";
+import { checkDuration, checkSignal, checkString } from "./arguments.js";
 import { Attempt, type HttpRequest, type HttpResponse, MAX_SILENCE_MS, type Transport } from "./attempt.js";
 import { CallLimit, type Turn } from "./call-limit.js";
-import { now, onAbort, sleep } from "./clock.js";
+import { type LinkedSignal, linkSignals, now, sleep } from "./clock.js";
 import type { Credential } from "./credentials.js";
+import { inBackground } from "./environment.js";
 import { type Schemas, ServiceError } from "./errors.js";
-import { randomId, stringifyJson } from "./json.js";
+import { parseJson, randomId, stringifyJson } from "./json.js";
 import { Listing, type ListOptions, type Page } from "./listing.js";
 import type { Settings } from "./options.js";
+import { Probes } from "./probes.js";
 import {
   clientProblem,
   hasProblemType,
   isInstanceFailure,
   isOutOfFiles,
+  isStoreFull,
   isTransient,
   isWaitTimeout,
   leavesOutcomeUnknown,
   parseProblem,
+  systemError,
   toError,
 } from "./problems.js";
-import { queryString, readJson, type Request, type Response } from "./request.js";
-import { Instances } from "./routing.js";
+import { queryString, readJson, type Request, type Response, signalAndQuery } from "./request.js";
+import { Instances, resourceOf } from "./routing.js";
 import { loadTransport } from "./transport.js";
-
-const MAX_CALLS = 64;
-
-/** How many calls that may wait are in flight without a heartbeat. More would slow the event loop, and with it the renewals. */
-const MAX_NEW_WAITS = 256;
+import { Waits } from "./waits.js";
 
 const FIRST_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
@@ -45,6 +45,7 @@ const KEY_LIFETIME_MS = 110_000;
 /** Bounds the cleanup after a cancelled request, so that a process can exit during an outage. It outlasts one silent instance. */
 const REPLAY_TIMEOUT_MS = MAX_SILENCE_MS + 2_000;
 
+const PROBE_TIMEOUT_MS = 4_000;
 const OUTAGE_LOG_INTERVAL_MS = 10_000;
 
 /** A serialized request whose `url` is still relative to the base URL. */
@@ -64,13 +65,15 @@ interface AttemptResult extends Response {
 export class Requester {
   readonly #settings: Settings;
   readonly #instances: Instances;
-  readonly #cancellations = new Set<AbortController>();
-  readonly #calls = new CallLimit(MAX_CALLS);
-  readonly #holderCalls = new CallLimit(MAX_CALLS);
-  readonly #newWaits = new CallLimit(MAX_NEW_WAITS);
+  readonly #closed = new AbortController();
+  // Each kind of call has its own limit, so that a burst of one kind does not delay the others.
+  readonly #calls = new CallLimit();
+  readonly #holderCalls = new CallLimit();
+  readonly #replays = new CallLimit();
+  readonly #waits = new Waits();
+  readonly #probes = new Probes(this.#closed.signal, (baseUrl) => this.#probe(baseUrl));
   #transport: Promise<Transport> | undefined;
   #outageLoggedAt = -Infinity;
-  #closeReason: Error | undefined;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -86,12 +89,13 @@ export class Requester {
   }
 
   /** Lists resources lazily by name prefix. */
-  list<T>(kind: string, prefix: string, options: ListOptions, extraOptions: string[] = []): Listing<T> {
-    return this.pages(`/v1/${kind}`, { prefix: checkString("prefix", prefix), ...checkOptions(options, ["delimiter", ...extraOptions]) });
+  list<T, O extends ListOptions>(kind: string, prefix: string, options: O, ...extraOptions: (keyof O & string)[]): Listing<T> {
+    const { signal, query } = signalAndQuery(options, "delimiter", ...extraOptions);
+    return this.pages({ path: `/v1/${kind}`, query: { prefix: checkString("prefix", prefix), ...query }, signal });
   }
 
-  pages<T>(path: string, query: Request["query"]): Listing<T> {
-    return new Listing((after) => this.json<Page<T>>({ path, query: { ...query, after } }));
+  pages<T>(request: Request): Listing<T> {
+    return new Listing((after) => this.json<Page<T>>({ ...request, query: { ...request.query, after } }));
   }
 
   /** Sends a request until it succeeds, fails permanently, or both its wait and the retry timeout have elapsed. */
@@ -99,11 +103,15 @@ export class Requester {
     checkSignal(request.signal);
     const waitMs = checkDuration("waitMs", request.waitMs ?? 0);
     if (waitMs === 0 && !request.retryForever) {
-      return this.#sendWithKey(request, 0);
+      return this.#sendWithoutWait(request);
     }
 
     const { signal, dispose } = this.cancellation(request.signal);
     try {
+      if (request.retryForever) {
+        return await this.#poll({ ...request, signal }, waitMs);
+      }
+
       return await this.#sendWaiting({ ...request, signal }, waitMs);
     } finally {
       dispose();
@@ -129,7 +137,7 @@ export class Requester {
     const attempt = new Attempt(MAX_SILENCE_MS, signal);
     try {
       const request = encode({ path, headers: { Accept: "text/event-stream", ...headers } }, 0);
-      const response = await this.#exchange(transport, baseUrl, request, attempt);
+      const response = await this.#open(transport, baseUrl, request, attempt, signal);
       if (response.status !== 200) {
         throw toError(parseProblem(baseUrl, await attempt.readAll(response)));
       }
@@ -156,29 +164,14 @@ export class Requester {
   }
 
   /** A signal that is aborted together with `parent` and when the client is closed. Call `dispose` when it is no longer needed. */
-  cancellation(parent: AbortSignal | undefined): { signal: AbortSignal; dispose(): void } {
-    checkSignal(parent);
-    const controller = new AbortController();
-    const unsubscribe = onAbort(parent, (reason) => controller.abort(reason));
-    if (this.#closeReason) {
-      controller.abort(this.#closeReason);
-    }
-
-    this.#cancellations.add(controller);
-    const dispose = () => {
-      unsubscribe();
-      this.#cancellations.delete(controller);
-    };
-    return { signal: controller.signal, dispose };
+  cancellation(parent: AbortSignal | undefined): LinkedSignal {
+    return linkSignals(parent, this.#closed.signal);
   }
 
   /** Aborts all waits and queued calls. Other requests still work, so that leases can be released and messages acknowledged. */
   close(): void {
-    this.#closeReason ??= new DOMException("The client is closed.", "AbortError");
-    this.#calls.failQueued(this.#closeReason);
-    for (const controller of this.#cancellations) {
-      controller.abort(this.#closeReason);
-    }
+    this.#closed.abort(new DOMException("The client is closed.", "AbortError"));
+    this.#calls.failQueued(this.#closed.signal.reason);
   }
 
   warn(message: string): void {
@@ -189,86 +182,94 @@ export class Requester {
     }
   }
 
-  async #sendWaiting(request: Request, waitMs: number): Promise<Response> {
-    const waitEnd = now() + waitMs;
-    for (let remainingMs = waitMs; ; remainingMs = request.retryForever ? waitMs : Math.max(0, waitEnd - now())) {
+  #sendWithoutWait(request: Request): Promise<Response> {
+    const encoded = encode(request, 0);
+    const limit = request.endsLeases || request.servesLeases ? this.#holderCalls : this.#calls;
+    return limit.run(request.signal, (turn) => this.#retry(request, encoded, 0, turn));
+  }
+
+  async #poll(request: Request, waitMs: number): Promise<Response> {
+    for (;;) {
       try {
-        return await this.#sendWithKey(request, remainingMs);
-      } catch (error) {
-        if (request.retryForever) {
-          await this.backOff(request.path, error, request.signal);
-        } else if (remainingMs > MAX_WAIT_MS && error instanceof ServiceError && isWaitTimeout(error.problem) && now() < waitEnd) {
-          // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
-          await sleep(Math.min(MAX_BACKOFF_MS, waitEnd - now()), request.signal);
-        } else {
-          throw error;
+        if (waitMs === 0) {
+          return await this.#sendWithoutWait(request);
         }
+
+        return await this.#retry(request, encode(request, waitMs), waitMs);
+      } catch (error) {
+        await this.backOff(request.path, error, request.signal);
       }
     }
   }
 
-  /** Makes the attempts that share one idempotency key. */
-  async #sendWithKey(request: Request, waitMs: number): Promise<Response> {
-    const { path } = request;
-    const encoded = encode(request, Math.ceil(Math.min(waitMs, MAX_WAIT_MS)));
-    if (needsKey(request)) {
-      encoded.headers["Idempotency-Key"] = randomId();
+  #sendWaiting(original: Request & { signal: AbortSignal }, waitMs: number): Promise<Response> {
+    const { path, body, signal, waitKind = "standing" } = original;
+    const waitEnd = now() + waitMs;
+    // The body is encoded later, with the rest of the wait. It is copied, because the caller may change its objects meanwhile.
+    const request = { ...original, body: body && parseJson(stringifyJson(body)) };
+    const sendWait = () => this.#waitAtService(request, waitEnd);
+    if (waitKind === "standing") {
+      return sendWait();
     }
 
-    const replay = () => {
-      const signal = AbortSignal.timeout(REPLAY_TIMEOUT_MS);
-      return this.#inTurn(this.#holderCalls, signal, (turn) => this.#retry({ path, signal }, withShorterWait(encoded, 0), 0, turn));
-    };
-    const onAbandoned = () => request.onAbandoned?.(replay);
-    return this.#inTurn(this.#limitFor(request, waitMs), request.signal, (turn) =>
-      this.#retry(request, encoded, waitMs, turn, onAbandoned),
-    );
+    return this.#waits.send({
+      queue: waitKind === "competing" ? resourceOf(path)! : Symbol(),
+      waitEnd,
+      signal,
+      sendWait,
+      sendTry: (turn) => this.#retry({ ...request, retryUntil: waitEnd }, withShorterWait(encode(request, 0), 0), 0, turn),
+      backOff: (error) => this.backOff(path, error, signal),
+    });
   }
 
-  #limitFor(request: Request, waitMs: number): CallLimit {
-    if (request.endsLeases || request.servesLeases) {
-      return this.#holderCalls;
+  async #waitAtService(request: Request, waitEnd: number): Promise<Response> {
+    for (;;) {
+      const waitMs = Math.max(1, waitEnd - now());
+      try {
+        return await this.#retry(request, encode(request, Math.ceil(Math.min(waitMs, MAX_WAIT_MS))), waitMs);
+      } catch (error) {
+        // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
+        const hasEndedEarly = waitMs > MAX_WAIT_MS && error instanceof ServiceError && isWaitTimeout(error.problem) && now() < waitEnd;
+        if (!hasEndedEarly) {
+          throw error;
+        }
+
+        await sleep(Math.min(MAX_BACKOFF_MS, waitEnd - now()), request.signal);
+      }
     }
-
-    return waitMs > 0 ? this.#newWaits : this.#calls;
   }
 
-  async #inTurn(limit: CallLimit, signal: AbortSignal | undefined, send: (turn: Turn) => Promise<Response>): Promise<Response> {
-    const turn = await limit.enter(signal);
-    return send(turn).finally(turn.end);
+  #replay(path: string, encoded: Encoded): Promise<Response> {
+    const signal = AbortSignal.timeout(REPLAY_TIMEOUT_MS);
+    return this.#replays.run(signal, (turn) => this.#retry({ path, signal }, withShorterWait(encoded, 0), 0, turn));
   }
 
   /**
    * Retries until the wait has elapsed and the retry timeout is used up. Time spent waiting in the service is not retry time. A write whose
    * duplicate could do harm is retried only while the service still knows the key of every attempt that may have been applied.
    */
-  async #retry(request: Request, encoded: Encoded, waitMs: number, turn: Turn, onAbandoned?: () => void): Promise<Response> {
-    const { signal } = request;
-    const waitEnd = turn.startedAt + waitMs;
-    let retryEnd = turn.startedAt + this.retryTimeoutMs;
-    if (turn.outage && now() >= Math.max(waitEnd, retryEnd)) {
+  async #retry(request: Request, encoded: Encoded, waitMs: number, turn?: Turn): Promise<Response> {
+    const { signal, retryUntil = -Infinity } = request;
+    const startedAt = turn?.startedAt ?? now();
+    const waitEnd = startedAt + waitMs;
+    let retryEnd = Math.max(startedAt + this.retryTimeoutMs, retryUntil);
+    if (turn?.outage && now() >= retryEnd) {
       throw toError(clientProblem("unreachable", `Nothing was sent, because the calls ahead of this one failed. ${turn.outage.detail}`));
     }
 
-    // A wait may last forever, so it gives up its turn when the heartbeats begin, or after the retry timeout.
-    const onLongWait = waitMs > 0 ? turn.end : undefined;
     let keyExpiresAt = Infinity;
     let backoffMs = FIRST_BACKOFF_MS;
     let failures = 0;
     let ambiguous: Schemas["Problem"] | undefined;
     try {
       for (let attempts = 1; ; attempts++) {
-        if (now() >= turn.startedAt + this.retryTimeoutMs) {
-          onLongWait?.();
-        }
-
         const remainingWaitMs = Math.max(0, waitEnd - now());
         const timeoutMs = Math.min(MAX_SILENCE_MS, remainingWaitMs + Math.max(MIN_ATTEMPT_MS, Math.max(waitEnd, retryEnd) - now()));
         const next = attempts > 1 && waitMs > 0 ? withShorterWait(encoded, remainingWaitMs) : encoded;
-        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, signal, onLongWait);
+        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, signal);
         const { problem } = result;
         if (!result.isResendDue && !signal?.aborted) {
-          turn.record(problem);
+          turn?.record(problem);
         }
 
         if (!problem) {
@@ -299,10 +300,12 @@ export class Requester {
           continue;
         }
 
-        const isOverQuota = problem.status === 429 && problem.code !== "overloaded" && !isInstanceFailure(problem);
-        const usesRetryTime = !isOverQuota || this.#settings.retryTooManyRequests || request.retryTooManyRequests || ambiguous;
+        const usesRetryTime = !isStoreFull(problem) || request.endsLeases || ambiguous;
         const deadline = Math.min(usesRetryTime ? Math.max(waitEnd, retryEnd) : waitEnd, keyExpiresAt);
-        failures += isInstanceFailure(problem) ? 1 : 0;
+        if (isInstanceFailure(problem)) {
+          failures++;
+        }
+
         const retryAfterMs = this.#retryAfterMs(problem, failures);
         const delayMs = Math.max(retryAfterMs * (1 + Math.random() / 4), (backoffMs * (1 + Math.random())) / 2);
         backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
@@ -312,7 +315,7 @@ export class Requester {
         }
 
         // A resent wait can arrive before the service has noticed the end of the previous attempt. That is no fault.
-        if (waitMs > 0 && problem.code !== "idempotency-in-progress") {
+        if ((waitMs > 0 || retryUntil > startedAt) && problem.code !== "idempotency-in-progress") {
           this.#logOutage(request.path, problem);
         }
 
@@ -324,7 +327,7 @@ export class Requester {
       }
     } catch (error) {
       if (ambiguous && signal?.aborted) {
-        onAbandoned?.();
+        inBackground(() => request.onAbandoned?.(() => this.#replay(request.path, encoded)));
       }
 
       throw error;
@@ -332,21 +335,14 @@ export class Requester {
   }
 
   /** Reports a failure as a result with a `problem`, and a missing response as status 0. */
-  async #attempt(
-    baseUrl: string,
-    request: Encoded,
-    waitMs: number,
-    timeoutMs: number,
-    signal?: AbortSignal,
-    onHeartbeats?: () => void,
-  ): Promise<AttemptResult> {
+  async #attempt(baseUrl: string, request: Encoded, waitMs: number, timeoutMs: number, signal?: AbortSignal): Promise<AttemptResult> {
     const transport = await this.#loadTransport();
     signal?.throwIfAborted();
     const attempt = new Attempt(timeoutMs, signal);
     const resendTimer = waitMs > MAX_WAIT_MS ? setTimeout(() => attempt.end(), RESEND_INTERVAL_MS) : undefined;
     const sentAt = now();
     try {
-      const response = await attempt.readAll(await this.#exchange(transport, baseUrl, request, attempt), onHeartbeats);
+      const response = await attempt.readAll(await this.#open(transport, baseUrl, request, attempt, signal));
       const { status } = response;
       if ((status >= 200 && status < 300) || status === 304) {
         return { ...response, sentAt };
@@ -367,13 +363,48 @@ export class Requester {
     }
   }
 
-  /** Records the problem of an attempt if it is evidence against that attempt's instance. */
-  #blame(transport: Transport, baseUrl: string, attempt: Attempt, problem: Schemas["Problem"], cause?: unknown): void {
-    if (isInstanceFailure(problem) && attempt.hasCredential && !attempt.isCancelled && !isOutOfFiles(cause)) {
+  /** Waits for the response to begin. If the caller cancels before that, the instance may be frozen, so it is probed. */
+  async #open(transport: Transport, baseUrl: string, request: Encoded, attempt: Attempt, caller?: AbortSignal): Promise<HttpResponse> {
+    try {
+      return await this.#exchange(transport, baseUrl, request, attempt);
+    } catch (error) {
+      if (caller?.aborted && attempt.hasCredential && this.#settings.urls.length > 1) {
+        this.#probes.start(baseUrl);
+      }
+
+      throw error;
+    }
+  }
+
+  /** Returns whether the instance has failed. */
+  async #probe(baseUrl: string): Promise<boolean> {
+    const transport = await this.#loadTransport();
+    const attempt = new Attempt(PROBE_TIMEOUT_MS, this.#closed.signal, { keepsProcessAlive: false });
+    try {
+      const response = await attempt.readAll(await this.#exchange(transport, baseUrl, encode({ path: "/readyz" }, 0), attempt));
+      // A proxy may not expose this path, so a 4xx is not a failure.
+      if (response.status < 502 || response.status > 504) {
+        return false;
+      }
+
+      return this.#blame(transport, baseUrl, attempt, parseProblem(baseUrl, response));
+    } catch (error) {
+      return this.#blame(transport, baseUrl, attempt, unreachable(baseUrl, attempt, error), error);
+    } finally {
+      attempt.end();
+    }
+  }
+
+  /** Records the problem of an attempt if it is evidence against that attempt's instance, and returns whether it is. */
+  #blame(transport: Transport, baseUrl: string, attempt: Attempt, problem: Schemas["Problem"], cause?: unknown): boolean {
+    const hasFailed = isInstanceFailure(problem) && attempt.hasCredential && !attempt.isCancelled && !isOutOfFiles(cause);
+    if (hasFailed) {
       this.#instances.fail(baseUrl);
       // Behind a TCP load balancer, pooled connections may lead to the same instance.
       transport.dropConnections?.(baseUrl);
     }
+
+    return hasFailed;
   }
 
   /** The `Retry-After` of a failed instance says nothing about the instances that have not been tried yet. */
@@ -429,6 +460,7 @@ function needsKey(request: Request): boolean {
   return isWrite(request) && !request.idempotent && !request.endsLeases;
 }
 
+/** Serializes a request, with a new idempotency key if it needs one. */
 function encode(request: Request, waitMs: number): Encoded {
   const { method = "GET", path, route = path } = request;
   let { body, query } = request;
@@ -440,6 +472,10 @@ function encode(request: Request, waitMs: number): Encoded {
 
   const url = path + queryString(query);
   const headers: Record<string, string> = { ...request.headers, Prefer: "heartbeat" };
+  if (needsKey(request)) {
+    headers["Idempotency-Key"] = randomId();
+  }
+
   if (body === undefined) {
     return { method, url, route, headers, body };
   }
@@ -460,7 +496,7 @@ function unreachable(baseUrl: string, attempt: Attempt, error: unknown): Schemas
     return clientProblem("unreachable", "This process has too many open files, so nothing was sent. Raise its limit (ulimit -n).");
   }
 
-  const { message, code } = Object(Object(error).cause ?? error) as { message?: string; code?: string };
+  const { message, code } = systemError(error);
   return clientProblem("unreachable", `Cannot reach ${baseUrl}: ${attempt.timedOut ? "timed out" : message || code}.`);
 }
 

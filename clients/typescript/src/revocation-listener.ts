@@ -1,4 +1,5 @@
 import { sleep } from "./clock.js";
+import { inBackground } from "./environment.js";
 import { watchEvents } from "./events.js";
 import type { Renewer } from "./renewer.js";
 import type { Requester } from "./requester.js";
@@ -31,7 +32,7 @@ export class RevocationListener {
     } else if (!this.#stop) {
       this.#stop = new AbortController();
       const { signal, dispose } = this.#requester.cancellation(this.#stop.signal);
-      void this.#listen(signal).finally(dispose);
+      void inBackground(() => this.#listen(signal).finally(dispose));
     }
   }
 
@@ -39,7 +40,7 @@ export class RevocationListener {
     for (let delayMs = OPEN_DELAY_MS; !signal.aborted; delayMs = REJECTED_DELAY_MS) {
       try {
         await sleep(delayMs, signal);
-        for await (const { data } of watchEvents<null>(this.#requester, "/v1/leases/revoked", signal)) {
+        for await (const { data } of watchEvents<null>(this.#requester, "/v1/leases/revoked", { signal })) {
           const token = (data as { fencingToken?: number } | null)?.fencingToken;
           this.#renewer.renewNow((lease) => token === undefined || lease.fencingToken === token);
         }

@@ -56,7 +56,7 @@ export class Instances {
 }
 
 /** The kind and the decoded name in a request's path, such as `locks/report`; undefined if the request is not routed. */
-function resourceOf(path: string): string | undefined {
+export function resourceOf(path: string): string | undefined {
   const [, , kind, name] = path.split("?")[0]!.split("/");
   if (name === undefined || kind === "leases") {
     return undefined;

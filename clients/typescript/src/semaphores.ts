@@ -1,11 +1,11 @@
-import { checkOptions, rejectCallback } from "./arguments.js";
+import { rejectCallback } from "./arguments.js";
 import type { Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { checkFields, PERMITS, SEMAPHORE } from "./fields.js";
 import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
-import { resourcePath } from "./request.js";
+import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 
 export type PermitOptions = LeaseOptions & Omit<Schemas["AcquirePermitsRequest"], "waitMs">;
@@ -29,18 +29,21 @@ export class Semaphores {
    */
   async acquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]>> {
     rejectCallback(arguments);
-    return this.#leases.acquire(resourcePath("semaphores", name, "acquire"), { owner: this.#owner, ...checkFields(options, PERMITS) });
+    return this.#leases.acquire(resourcePath("semaphores", name, "acquire"), "competing", {
+      owner: this.#owner,
+      ...checkFields(options, PERMITS),
+    });
   }
 
   /** Creates a permanent semaphore, or changes its `limit`. */
-  async set(name: string, settings: Schemas["SetSemaphoreRequest"], reason?: string): Promise<Schemas["SemaphoreReply"]> {
+  async set(name: string, settings: Schemas["SetSemaphoreRequest"], options: AuditOptions = {}): Promise<Schemas["SemaphoreReply"]> {
     const body = checkFields(settings, SEMAPHORE);
-    return this.#requester.json({ method: "PUT", path: resourcePath("semaphores", name), query: { reason }, body });
+    return this.#requester.json({ method: "PUT", path: resourcePath("semaphores", name), ...signalAndQuery(options, "reason"), body });
   }
 
   /** Returns the semaphore's limit, holders and waiters. */
-  async get(name: string): Promise<Schemas["SemaphoreReply"]> {
-    return this.#requester.json({ path: resourcePath("semaphores", name) });
+  async get(name: string, options: CallOptions = {}): Promise<Schemas["SemaphoreReply"]> {
+    return this.#requester.json({ path: resourcePath("semaphores", name), ...signalAndQuery(options) });
   }
 
   /** Lists the semaphores whose names start with `prefix`. */
@@ -49,16 +52,16 @@ export class Semaphores {
   }
 
   /** Yields the semaphore's state and then its changes. It reconnects through outages until `signal` is aborted. */
-  watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["SemaphoreReply"]>, void, undefined> {
-    return watchEvents(this.#requester, resourcePath("semaphores", name, "events"), signal);
+  watch(name: string, options: CallOptions = {}): AsyncGenerator<ServiceEvent<Schemas["SemaphoreReply"]>, void, undefined> {
+    return watchEvents(this.#requester, resourcePath("semaphores", name, "events"), options);
   }
 
   /** Deletes an unused semaphore. With `force`, also deletes one that is in use and revokes its leases. */
-  async remove(name: string, options: { force?: boolean; reason?: string } = {}): Promise<void> {
+  async remove(name: string, options: { force?: boolean } & AuditOptions = {}): Promise<void> {
     await this.#requester.send({
       method: "DELETE",
       path: resourcePath("semaphores", name),
-      query: checkOptions(options, ["force", "reason"]),
+      ...signalAndQuery(options, "force", "reason"),
     });
   }
 }

@@ -1,7 +1,8 @@
-import { checkExactIntegers, type Int64 } from "./arguments.js";
+import { checkExactIntegers, checkOptions, type Int64 } from "./arguments.js";
 import type { Schemas } from "./errors.js";
 import { checkFields, TRANSACTION } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
+import type { CallOptions } from "./request.js";
 import type { Requester } from "./requester.js";
 
 type WithBigInt<T> = T extends number ? Int64 : T extends object ? { [K in keyof T]: WithBigInt<T[K]> } : T;
@@ -10,7 +11,13 @@ type WithBigInt<T> = T extends number ? Int64 : T extends object ? { [K in keyof
 export type Transaction = WithBigInt<Schemas["TransactionRequest"]>;
 
 /** @internal */
-export async function transact(requester: Requester, leases: LeaseManager, transaction: Transaction): Promise<Schemas["TransactionReply"]> {
+export async function transact(
+  requester: Requester,
+  leases: LeaseManager,
+  transaction: Transaction,
+  options: CallOptions,
+): Promise<Schemas["TransactionReply"]> {
+  const { signal } = checkOptions(options, ["signal"]);
   checkFields(transaction, TRANSACTION).if?.forEach(checkExactIntegers);
   const allOperations = [...(transaction.then ?? []), ...(transaction.else ?? [])];
   for (const { increment, setCounter } of allOperations) {
@@ -22,8 +29,8 @@ export async function transact(requester: Requester, leases: LeaseManager, trans
   const releasedByThen = releasedBy(transaction.then);
   const releasedByElse = releasedBy(transaction.else);
   const servesLeases = allOperations.some(({ release, ack }) => release ?? ack);
-  const request = { method: "POST", path: "/v1/transactions", body: transaction, servesLeases } as const;
-  return leases.withPendingRelease([...releasedByThen, ...releasedByElse], async () => {
+  const request = { method: "POST", path: "/v1/transactions", body: transaction, servesLeases, signal } as const;
+  return leases.withPendingRelease([...releasedByThen, ...releasedByElse], signal, async () => {
     const reply = await requester.json<Schemas["TransactionReply"]>(request);
     for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
       leases.forget(lease);

@@ -1,6 +1,6 @@
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { isNode } from "./environment.js";
-import { isOutOfFiles } from "./problems.js";
+import { isOutOfFiles, systemError } from "./problems.js";
 
 /** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and takes no client certificate. */
 export async function loadTransport(customFetch: typeof fetch | undefined): Promise<Transport> {
@@ -13,6 +13,7 @@ export async function loadTransport(customFetch: typeof fetch | undefined): Prom
 
 /** Error codes with which `fetch` implementations report that they could not connect. Browsers do not reveal the reason. */
 const CONNECT_ERRORS = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT", "ConnectionRefused"]);
+const DENO_CONNECT_ERROR = /client error \(Connect\)/;
 
 async function sendWithFetch(send: typeof fetch, { url, method, headers, body }: HttpRequest, attempt: Attempt): Promise<HttpResponse> {
   attempt.sending();
@@ -21,10 +22,14 @@ async function sendWithFetch(send: typeof fetch, { url, method, headers, body }:
     const response = await send(url, { ...init, redirect: "manual", cache: "no-store" });
     return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: readStream(response.body) };
   } catch (error) {
-    const { code, cause } = Object(error) as { code?: string; cause?: { code?: string } };
-    attempt.mayHaveBeenSent = !CONNECT_ERRORS.has(cause?.code ?? code ?? "") && !isOutOfFiles(error);
+    attempt.mayHaveBeenSent = !isConnectError(error);
     throw error;
   }
+}
+
+function isConnectError(error: unknown): boolean {
+  const { code = "", message = "" } = systemError(error);
+  return CONNECT_ERRORS.has(code) || DENO_CONNECT_ERROR.test(message) || isOutOfFiles(error);
 }
 
 /** Not all browsers can iterate over a `ReadableStream`. */

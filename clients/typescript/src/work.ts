@@ -1,16 +1,27 @@
-import { createAsyncContext } from "./environment.js";
+import { type AsyncContext, createAsyncContext } from "./environment.js";
 import type { Lease } from "./lease.js";
 
 /** How long closing a client waits for the work that runs under its leases. */
 const CLOSE_TIMEOUT_MS = 5_000;
 
-/** The lease of the callback that the current code belongs to. */
-const context = createAsyncContext<Lease>();
+/** The leases of the callback and of the handler that the current code belongs to. Each can run inside the other. */
+const contexts = { callbacks: createAsyncContext<Lease>(), handlers: createAsyncContext<Lease>() };
 
-/** The leases under which the application's callbacks, message handlers and `await using` blocks are running. */
+/** The leases under which one kind of the application's work is running. */
 export class RunningWork {
   readonly #leases = new Map<string, Lease>();
   readonly #onIdle = new Set<() => void>();
+  readonly #context: AsyncContext<Lease> | undefined;
+
+  constructor(kind: keyof typeof contexts) {
+    this.#context = contexts[kind];
+  }
+
+  /** Whether the current code is part of this work. It is always false without `AsyncLocalStorage`, as in browsers. */
+  get includesCaller(): boolean {
+    const lease = this.#context?.getStore();
+    return lease !== undefined && this.#leases.has(lease.leaseId);
+  }
 
   find(leaseId: string): Lease | undefined {
     return this.#leases.get(leaseId);
@@ -24,7 +35,7 @@ export class RunningWork {
   call<T>(lease: Lease, callback: () => T): T {
     lease.check();
     this.begin(lease);
-    return context ? context.run(lease, callback) : callback();
+    return this.#context ? this.#context.run(lease, callback) : callback();
   }
 
   end(lease: Lease): void {
@@ -36,8 +47,7 @@ export class RunningWork {
 
   /** Waits up to `CLOSE_TIMEOUT_MS` for all work to end, unless the caller is such work and would wait for itself. */
   async drain(): Promise<void> {
-    const own = context?.getStore();
-    if (this.#leases.size === 0 || (own && this.#leases.has(own.leaseId))) {
+    if (this.#leases.size === 0 || this.includesCaller) {
       return;
     }
 

@@ -1,18 +1,11 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { test } from "node:test";
-import { promisify } from "node:util";
 import { Client, Unavailable } from "lockservice";
 import { counted, granted, problem, script } from "./fakes.js";
-import { eventually, type Service } from "./service.js";
+import { eventually, runProgram, type Service } from "./service.js";
 
 export function testBursts({ url }: Service): void {
-  /** Runs a program that may open 1,024 files, and returns its output and its warnings. */
-  async function run(source: string): Promise<string> {
-    const program = `import fs from "node:fs"; import { Client } from "lockservice"; const url = "${url}"; ${source}`;
-    const command = ["-c", 'ulimit -n 1024 && exec "$0" --input-type=module --eval "$1" 2>&1', process.execPath, program];
-    return (await promisify(execFile)("sh", command, { cwd: new URL(".", import.meta.url), timeout: 180_000 })).stdout;
-  }
+  const run = (source: string) => runProgram(`import fs from "node:fs"; const url = "${url}"; ${source}`);
 
   test("bursts of writes, acquires and releases leave files for the application, and cause no warning", async () => {
     const output = await run(`
@@ -36,6 +29,20 @@ export function testBursts({ url }: Service): void {
         await new Client({ url: "http://" + host + ":1", retryTimeoutMs: 0 }).counters.increment("a").catch((error) => console.log(String(error)));
       }`);
     assert.match(output, /^(Unavailable: This process has too many open files, so nothing was sent.*\n){2}$/);
+  });
+
+  test("a lease does not age faster while the process has no file left", async () => {
+    const output = await run(`
+      const lease = await new Client(url).lock("no-files", { ttlMs: 3_600_000 });
+      const start = performance.now();
+      const { remainingMs } = lease;
+      try { for (;;) fs.openSync("/dev/null"); } catch {}
+      while (lease.isHeld && performance.now() < start + 1_200) {
+        await new Promise((resolve) => setTimeout(resolve, 10));
+      }
+      console.log(remainingMs - lease.remainingMs <= performance.now() - start);
+      process.exit();`);
+    assert.equal(output, "true\n");
   });
 
   test("queued calls can be cancelled, fail on close, and do not delay a release", async () => {
@@ -97,26 +104,6 @@ export function testBursts({ url }: Service): void {
     const failing = new Client({ fetch, retryTimeoutMs: 0 });
     await Promise.all(Array.from({ length: 200 }, () => assert.rejects(failing.counters.increment("n"), Unavailable)));
     assert.equal(requests.length, 64);
-  });
-
-  test("256 waits are sent at once, and more when those get heartbeats", async () => {
-    const bodies: ReadableStreamDefaultController[] = [];
-    const init = { status: 202, headers: { "Preference-Applied": "heartbeat" } };
-    let hasHeartbeats = false;
-    const fetch = async () => {
-      const stream = new ReadableStream({ start: (body) => void bodies.push(body) });
-      await eventually("the heartbeats begin", () => hasHeartbeats);
-      return new Response(stream, init);
-    };
-    const client = new Client({ fetch });
-    const waits = Promise.allSettled(Array.from({ length: 260 }, () => client.counters.get("n", { waitMs: Infinity })));
-    await eventually("the first waits are sent", () => bodies.length >= 256);
-    hasHeartbeats = true;
-    assert.equal(bodies.length, 256);
-    await eventually("all waits are sent", () => bodies.length === 260);
-    await client.close();
-    bodies.forEach((body) => body.close());
-    await waits;
   });
 
   test("work that never ends does not keep the process of a closed client alive", async () => {

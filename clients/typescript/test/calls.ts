@@ -122,11 +122,6 @@ export function testCalls(): void {
     await assert.rejects(new Client({ fetch, retryTimeoutMs: 50 }).lock("n"), Unavailable);
   });
 
-  test("429 is retried with retryTooManyRequests", async () => {
-    const { fetch } = script(problem(429, "quota-exceeded", { retryAfterMs: 1 }), counted);
-    assert.equal((await new Client({ fetch, retryTooManyRequests: true }).counters.increment("n")).value, 1n);
-  });
-
   test("the API key comes from the option, or LOCKSERVICE_KEY, or the first line of LOCKSERVICE_KEY_FILE", async (context) => {
     const directory = mkdtempSync(join(tmpdir(), "lockservice-key-"));
     context.after(() => rmSync(directory, { recursive: true }));

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Lease, type Message, RejectMessage, ReleaseMessage, ServiceError } from "lockservice";
+import { Client, type Handler, type Lease, type Message, RejectMessage, ReleaseMessage, ServiceError } from "lockservice";
 
 type Step = Record<string, any>;
 
@@ -10,8 +10,9 @@ let client: Client;
 const leases = new Map<string, Lease>();
 const signals = new Map<string, AbortSignal>();
 const finishers = new Map<string, () => Promise<unknown>>();
+const spawned = new Map<string, Promise<{ error?: string }[]>>();
 
-async function play(step: Step, signal: AbortSignal): Promise<object | undefined> {
+async function play(step: Step, signal?: AbortSignal): Promise<object | undefined> {
   const { name, key, ttlMs = 30_000, waitMs = 0 } = step;
   const options = { ttlMs, waitMs: step.waitForever ? Infinity : waitMs, signal };
   switch (step.do) {
@@ -22,17 +23,16 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
         keyFile: step.keyFile,
         owner: step.owner,
         retryTimeoutMs: step.retryTimeoutMs,
-        retryTooManyRequests: step.retryTooManyRequests,
       });
       return;
     case "close":
       return void (await client.close());
     case "lock":
-      return keep(name, await client.lock(name, options));
+      return hold(step, await client.lock(name, { ...options, mode: step.mode }));
     case "semaphore":
-      return keep(name, await client.semaphores.acquire(name, { ...options, permits: step.permits }));
+      return hold(step, await client.semaphores.acquire(name, { ...options, permits: step.permits }));
     case "campaign":
-      return keep(name, await client.elections.campaign(name, options));
+      return hold(step, await client.elections.campaign(name, options));
     case "start":
       return void (await start(step.under, name, ttlMs));
     case "finish":
@@ -41,8 +41,11 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       const { isHeld: held, remainingMs } = leases.get(name)!;
       return { held, lost: signals.get(name)!.aborted, remainingMs };
     }
-    case "lost":
-      return void (leases.get(name)!.signal.aborted || (await once(leases.get(name)!.signal, "abort")));
+    case "lost": {
+      const { signal } = leases.get(name)!;
+      await aborted(signal);
+      return { message: signal.reason.message };
+    }
     case "release":
       return void (await leases.get(name)!.release());
     case "transact":
@@ -50,7 +53,7 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
     case "increment":
       return client.counters.increment(name, { by: step.by });
     case "counter":
-      return client.counters.get(name);
+      return client.counters.get(name, { atLeast: step.atLeast, waitMs: step.waitMs });
     case "put":
       return client.config.put(key, step.value, step.etag ? { ifMatch: step.etag } : {});
     case "get":
@@ -59,14 +62,32 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       const { groupId, deduplicationKey, traceparent } = step;
       return client.queues.enqueue(name, step.body, { groupId, deduplicationKey, traceparent });
     }
+    case "dequeue":
+      return { count: (await client.queues.dequeue(name, { waitMs })).length };
     case "ack": {
       const [message] = await client.queues.dequeue(name);
       return void (await client.queues.ack(name, [message!.leaseId]));
     }
     case "work":
       return work(step, step.count, step.fail ?? 0);
+    case "consume":
+      return void (await consume(step));
+    case "once":
+      return { value: await client.once.get(name, () => sleep(step.busyMs ?? 0, 1), { waitMs: step.waitMs }) };
+    case "spawn": {
+      const copies = Array.from({ length: step.count }, (_, n) => respond({ ...step.step, name: step.step.name.replace("{i}", n) }));
+      return void spawned.set(step.id, Promise.all(copies));
+    }
+    case "join": {
+      const outcomes: Record<string, number> = {};
+      for (const { error = "ok" } of await spawned.get(step.id)!) {
+        outcomes[error] = (outcomes[error] ?? 0) + 1;
+      }
+
+      return { outcomes };
+    }
     case "take":
-      return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, waitMs }, signal);
+      return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, waitMs });
     case "locks": {
       const names: string[] = [];
       for await (const lock of client.locks.list(step.prefix)) {
@@ -80,10 +101,38 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
   throw new Error(`Unknown step: ${step.do}`);
 }
 
-function keep(name: string, lease: Lease): object {
-  leases.set(name, lease);
-  signals.set(name, lease.signal);
+async function hold({ name, holdMs }: Step, lease: Lease): Promise<object> {
+  if (holdMs === undefined) {
+    leases.set(name, lease);
+    signals.set(name, lease.signal);
+  } else {
+    await sleep(holdMs);
+    await lease.release();
+  }
+
   return { fencingToken: lease.fencingToken };
+}
+
+async function aborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) {
+    await once(signal, "abort");
+  }
+}
+
+function consume({ name, shutdownTimeoutMs, steps = [], hang }: Step): Promise<void> {
+  return new Promise((started, failed) => {
+    const handle: Handler<unknown> = async (_, { signal }) => {
+      started();
+      for (const step of steps) {
+        await play(step, signal);
+      }
+
+      if (hang) {
+        await aborted(signal);
+      }
+    };
+    client.queues.consume(name, handle, { shutdownTimeoutMs }).catch(failed);
+  });
 }
 
 function start(under: string, name: string, ttlMs: number): Promise<void> {
@@ -137,13 +186,17 @@ async function work(step: Step, count: number, fail: number): Promise<object> {
   return { bodies, ...last };
 }
 
-for await (const line of createInterface(process.stdin)) {
-  const step: Step = JSON.parse(line);
-  const signal = step.cancelAfterMs ? AbortSignal.timeout(step.cancelAfterMs) : new AbortController().signal;
+async function respond(step: Step): Promise<object> {
+  const signal = step.cancelAfterMs ? AbortSignal.timeout(step.cancelAfterMs) : undefined;
   const response = await play(step, signal).catch((error: Error) =>
     error instanceof ServiceError
       ? { error: error.constructor.name, code: error.code, message: error.message, retryAfterMs: error.problem.retryAfterMs }
-      : { error: signal.aborted ? "Cancelled" : error.name },
+      : { error: signal?.aborted ? "Cancelled" : error.name },
   );
-  console.log(JSON.stringify(response ?? {}, (_, value) => (typeof value === "bigint" ? Number(value) : value)));
+  return response ?? {};
+}
+
+for await (const line of createInterface(process.stdin)) {
+  const response = await respond(JSON.parse(line));
+  console.log(JSON.stringify(response, (_, value) => (typeof value === "bigint" ? Number(value) : value)));
 }

@@ -16,6 +16,52 @@ export function script(...responses: (() => Response)[]) {
   return { requests, fetch: fetch as typeof globalThis.fetch };
 }
 
+export interface FakeRequest {
+  host: string;
+  /** Includes the query. */
+  path: string;
+  body: string;
+  key: string | null;
+  isTry: boolean;
+  isPending: boolean;
+  respond(response: Response): void;
+}
+
+/** A fake `fetch` whose requests are pending until the test responds or the client aborts them. */
+export function manualService(onRequest?: (request: FakeRequest) => unknown) {
+  const requests: FakeRequest[] = [];
+  const fetch = (url: unknown, init?: RequestInit) =>
+    new Promise<Response>((resolve, reject) => {
+      init!.signal!.throwIfAborted();
+      const { host, pathname, search } = new URL(String(url));
+      const headers = new Headers(init!.headers);
+      const request: FakeRequest = {
+        host,
+        path: pathname + search,
+        body: new TextDecoder().decode((init!.body ?? undefined) as Uint8Array),
+        key: headers.get("Idempotency-Key"),
+        isTry: headers.get("Prefer")!.endsWith("wait=0"),
+        isPending: true,
+        respond: resolve,
+      };
+      // The client aborts every attempt when it ends.
+      init!.signal!.addEventListener("abort", () => {
+        request.isPending = false;
+        reject(init!.signal!.reason);
+      });
+      requests.push(request);
+      onRequest?.(request);
+    });
+
+  /** Responds to the pending requests and to all later ones. */
+  function respondToAll(response: () => Response): void {
+    onRequest = (request) => request.respond(response());
+    requests.filter(({ isPending }) => isPending).forEach(onRequest);
+  }
+
+  return { requests, fetch, respondToAll };
+}
+
 export const problem =
   (status: number, code: string, more = {}) =>
   () =>

@@ -23,8 +23,8 @@ export function testLeaders({ url }: Service): void {
     assert.equal(result, "second term");
     assert(terms[1]! > terms[0]!);
     assert.deepEqual(
-      logger.lines.filter((line) => line.includes("leadership")),
-      ['lockservice: lost leadership of "deposed"; campaigning again.'],
+      logger.lines.filter((line) => line.includes("lost")),
+      ["lockservice: lost the lease on elections/deposed: it has expired or was revoked."],
     );
     assert.equal((await client.elections.get("deposed")).leader, null);
   });

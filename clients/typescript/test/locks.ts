@@ -55,7 +55,7 @@ export function testLocks({ url }: Service): void {
     const lease = await client.lock("revoked", { ttlMs: 3_600_000 });
     // The revocation stream opens after one second. The next regular renewal would come after twenty minutes.
     await eventually("the holder is notified", async () => {
-      await client.locks.forceRelease("revoked", "a test");
+      await client.locks.forceRelease("revoked", { reason: "a test" });
       return lease.signal.aborted;
     });
     assert(lease.signal.reason instanceof LeaseLost);

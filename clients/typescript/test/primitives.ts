@@ -42,7 +42,7 @@ export function testPrimitives({ url }: Service): void {
     assert(bob.fencingToken > leader.fencingToken);
     assert.equal(leader.isHeld, false);
     assert.equal((await client.elections.get("importer", { after: leader.fencingToken, waitMs: 60_000 })).leader?.candidate, "bob");
-    await client.elections.depose("importer", "a test");
+    await client.elections.depose("importer", { reason: "a test" });
     assert.equal((await client.elections.get("importer")).leader, null);
   });
 
@@ -57,7 +57,7 @@ export function testPrimitives({ url }: Service): void {
       assigned.map((assignment) => assignment.partition),
       [0, 1, 2, 3],
     );
-    await client.groups.remove("resizers", "ann", "a test");
+    await client.groups.remove("resizers", "ann", { reason: "a test" });
     assert.deepEqual((await client.groups.get("resizers")).members, []);
   });
 
@@ -100,7 +100,7 @@ export function testPrimitives({ url }: Service): void {
   test("a rate limit rejects requests beyond its limit", async () => {
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).allowed, true);
     await assert.rejects(client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 }), RateLimited);
-    await client.rateLimits.reset("mail", "a test");
+    await client.rateLimits.reset("mail", { reason: "a test" });
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).remaining, 0);
     await client.rateLimits.giveBack("mail");
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).remaining, 0);
@@ -138,7 +138,7 @@ export function testPrimitives({ url }: Service): void {
 
   test("config.watch reports creation, update and deletion", async () => {
     const stop = new AbortController();
-    const values = client.config.watch("shop", stop.signal);
+    const values = client.config.watch("shop", { signal: stop.signal });
     const next = async () => (await values.next()).value;
     assert.equal(await next(), undefined);
     const first = next();
@@ -159,7 +159,7 @@ export function testPrimitives({ url }: Service): void {
 
   test("an event stream starts with a resync event", async () => {
     const stop = new AbortController();
-    const events = client.locks.watch("watched", stop.signal);
+    const events = client.locks.watch("watched", { signal: stop.signal });
     const first = (await events.next()).value!;
     assert.equal(first.type, "resync");
     const second = events.next();

@@ -125,8 +125,7 @@ export function testQueues({ url }: Service): void {
       assert.match(errors.join(), /^AbortError: The consumer was stopped before its handler finished.$/);
       assert.equal((await client.queues.get(name)).ready, isCooperative ? 1 : 0);
       finish();
-      await client.close();
-      assert.equal((await client.queues.get(name)).ready, 1);
+      await eventually("the message is returned", async () => (await client.queues.get(name)).ready === 1);
     });
   }
 
@@ -209,7 +208,7 @@ export function testQueues({ url }: Service): void {
     assert.equal((await client.queues.change("prints", ids[1]!, { delayMs: 3_600_000 }))?.state, "delayed");
     await client.queues.removeMessage("prints", ids[1]!, { reason: "a test" });
     await assert.rejects(client.queues.message("prints", ids[1]!), NotFound);
-    assert.equal((await client.queues.pause("prints", "a test")).paused, true);
+    assert.equal((await client.queues.pause("prints", { reason: "a test" })).paused, true);
     assert.deepEqual(await client.queues.dequeue("prints"), []);
     assert.equal((await client.queues.resume("prints")).paused, false);
     assert.equal(await client.queues.purge("prints", "all"), 1);

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 
 /** Generous, because other tests may be competing for the CPU. */
 const TIMEOUT_MS = 90_000;
@@ -20,6 +21,13 @@ export async function eventually(what: string, condition: () => Promise<boolean>
       throw new Error(`Timed out waiting until ${what}.`);
     }
   }
+}
+
+/** Runs a program that may open 1,024 files, and returns its output and its warnings. Fails unless it exits by itself. */
+export async function runProgram(source: string): Promise<string> {
+  const program = `import { Client } from "lockservice"; ${source}`;
+  const command = ["-c", 'ulimit -n 1024 && exec "$0" --input-type=module --eval "$1" 2>&1', process.execPath, program];
+  return (await promisify(execFile)("sh", command, { cwd: new URL(".", import.meta.url), timeout: 180_000 })).stdout;
 }
 
 /** A service process with the embedded store, which can be killed and restarted. `LOCKSERVICE_TEST_COMMAND` starts it. */
