@@ -4175,6 +4175,8 @@ paths:
       summary: Readiness probe
       description: Succeeds while the instance can commit writes to ZooKeeper in time. Fails as soon as the instance begins to shut down.
       operationId: getReady
+      parameters:
+        - $ref: '#/components/parameters/authenticate'
       responses:
         '200':
           description: OK
@@ -4186,12 +4188,16 @@ paths:
                 status: ready
         '400':
           $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
         '403':
           $ref: '#/components/responses/forbidden-host'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
         '500':
           $ref: '#/components/responses/internal-error'
         '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
+          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
   /healthz:
     get:
       tags:
@@ -4199,6 +4205,8 @@ paths:
       summary: Readiness probe
       description: Succeeds while the instance can commit writes to ZooKeeper in time. Fails as soon as the instance begins to shut down.
       operationId: getHealth
+      parameters:
+        - $ref: '#/components/parameters/authenticate'
       responses:
         '200':
           description: OK
@@ -4210,12 +4218,16 @@ paths:
                 status: ready
         '400':
           $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
         '403':
           $ref: '#/components/responses/forbidden-host'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
         '500':
           $ref: '#/components/responses/internal-error'
         '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
+          $ref: '#/components/responses/store-unavailable-or-draining-or-authentication-unavailable'
 components:
   schemas:
     AckOperation:
@@ -8458,26 +8470,6 @@ components:
           examples:
             forbidden-host:
               $ref: '#/components/examples/forbidden-host'
-    store-unavailable-or-draining:
-      description: "- `store-unavailable`: The store is not available.\n- `draining`: The instance is draining."
-      headers:
-        Retry-After:
-          description: 'The suggested delay before a retry, in seconds.'
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/StoreUnavailableProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/DrainingProblem'
-                description: The instance is draining.
-          examples:
-            store-unavailable:
-              $ref: '#/components/examples/store-unavailable'
-            draining:
-              $ref: '#/components/examples/draining'
   parameters:
     name-in-locks:
       name: name
@@ -8692,6 +8684,13 @@ components:
         pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: mail
+    authenticate:
+      name: authenticate
+      in: query
+      description: Whether to also fail if the service requires a credential and does not accept this request's. No permission is needed.
+      schema:
+        type: boolean
+        default: false
   examples:
     lock-held:
       summary: The lock is held

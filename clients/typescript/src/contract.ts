@@ -3874,20 +3874,6 @@ export interface components {
                 "application/problem+json": components["schemas"]["ForbiddenHostProblem"];
             };
         };
-        /**
-         * @description - `store-unavailable`: The store is not available.
-         *     - `draining`: The instance is draining.
-         */
-        "store-unavailable-or-draining": {
-            headers: {
-                /** @description The suggested delay before a retry, in seconds. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"];
-            };
-        };
     };
     parameters: {
         /**
@@ -3969,6 +3955,8 @@ export interface components {
          * @example mail
          */
         "name-in-rate-limits": string;
+        /** @description Whether to also fail if the service requires a credential and does not accept this request's. No permission is needed. */
+        authenticate: boolean;
     };
     requestBodies: never;
     headers: {
@@ -8657,7 +8645,10 @@ export interface operations {
     };
     getReady: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Whether to also fail if the service requires a credential and does not accept this request's. No permission is needed. */
+                authenticate?: components["parameters"]["authenticate"];
+            };
             header?: never;
             path?: never;
             cookie?: never;
@@ -8679,14 +8670,19 @@ export interface operations {
                 };
             };
             400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-host"];
+            429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
+            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
         };
     };
     getHealth: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Whether to also fail if the service requires a credential and does not accept this request's. No permission is needed. */
+                authenticate?: components["parameters"]["authenticate"];
+            };
             header?: never;
             path?: never;
             cookie?: never;
@@ -8708,9 +8704,11 @@ export interface operations {
                 };
             };
             400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-host"];
+            429: components["responses"]["quota-exceeded"];
             500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
+            503: components["responses"]["store-unavailable-or-draining-or-authentication-unavailable"];
         };
     };
 }

@@ -20,7 +20,7 @@ internal static class AccessCheck
         RouteAccess? access = endpoint?.Metadata.GetMetadata<RouteAccess>();
         if (access?.Area is { } area && options.PublicAreas.Contains(area))
         {
-            return true;
+            return !AuthenticatedProbe.LacksCredential(context);
         }
 
         if (context.Caller is not { } caller)

@@ -37,8 +37,9 @@ internal sealed class CallerShares(
         ClientConnection? connection = context.Features.Get<ClientConnection>();
         connection?.MarkActive();
         EndpointMetadataCollection? endpoint = context.GetEndpoint()?.Metadata;
-        // Health probes bypass the quotas, so a client at its limit cannot make the instance look unhealthy.
-        if (endpoint?.GetMetadata<RouteAccess>()?.Area == PublicArea.Probes)
+        // Health probes bypass the quotas, so a client at its limit cannot make the instance look unhealthy. A probe that is
+        // about to fail authentication counts like any other request that does.
+        if (endpoint?.GetMetadata<RouteAccess>()?.Area == PublicArea.Probes && !FailsAuthentication(context))
         {
             return next(context);
         }
@@ -70,6 +71,8 @@ internal sealed class CallerShares(
             ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)))
             : next(context);
     }
+
+    private bool FailsAuthentication(HttpContext probe) => AuthenticatedProbe.LacksCredential(probe) && _requiresAuthentication;
 
     private async Task WaitAsync(HttpContext context, RateLimitLease slot)
     {

@@ -24,7 +24,13 @@ internal static class HealthEndpoints
 
         RouteGroupBuilder readiness = probes
             .MapGroup("")
-            .WithMetadata(new ProblemMetadata(ProblemKind.StoreUnavailable), new ProblemMetadata(ProblemKind.Draining));
+            .WithMetadata(new ProblemMetadata(ProblemKind.StoreUnavailable), new ProblemMetadata(ProblemKind.Draining))
+            .WithMetadata(
+                AuthenticatedProbe.Parameter,
+                new ProblemMetadata(ProblemKind.Unauthenticated),
+                new ProblemMetadata(ProblemKind.AuthenticationUnavailable),
+                new ProblemMetadata(ProblemKind.QuotaExceeded)
+            );
         readiness.MapProbe("/readyz", runChecks: true, WriteReadyAsync).WithName("getReady");
         readiness.MapProbe("/healthz", runChecks: true, WriteReadyAsync).WithName("getHealth");
     }

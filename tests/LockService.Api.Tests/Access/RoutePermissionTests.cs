@@ -157,14 +157,14 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         [
             .. from path in document["paths"]!.AsObject()
             from operation in path.Value!.AsObject()
-            where operation.Value!["responses"]!.AsObject().ContainsKey("401")
+            where path.Key is not ("/livez" or "/readyz" or "/healthz")
             select new Call(
                 new HttpMethod(operation.Key.ToUpperInvariant()),
                 path.Key,
                 path.Key.Replace("{leaseId}", lease, StringComparison.Ordinal).Replace("{name}", "example", StringComparison.Ordinal),
                 path.Key is "/v1/leases/renew" or "/v1/leases/release"
                     ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
-                    : operation.Value["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString()
+                    : operation.Value!["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString()
             ),
         ];
     }
