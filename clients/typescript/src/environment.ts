@@ -2,8 +2,10 @@
 
 const { process, location } = globalThis as Partial<typeof globalThis>;
 
+export const isDeno = "Deno" in globalThis;
+
 /** True in Node.js itself, and false in runtimes that emulate it. */
-export const isNode = Boolean(process?.versions?.node && !process.versions["bun"] && !process.versions["deno"]);
+export const isNode = Boolean(process?.versions?.node && !process.versions["bun"] && !isDeno);
 
 export const isLinux = process?.platform === "linux";
 

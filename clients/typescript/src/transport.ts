@@ -1,5 +1,5 @@
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
-import { isNode } from "./environment.js";
+import { isDeno, isNode } from "./environment.js";
 import { isOutOfFiles, systemError } from "./problems.js";
 
 /** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and takes no client certificate. */
@@ -18,13 +18,25 @@ const DENO_CONNECT_ERROR = /client error \(Connect\)/;
 async function sendWithFetch(send: typeof fetch, { url, method, headers, body }: HttpRequest, attempt: Attempt): Promise<HttpResponse> {
   attempt.sending();
   try {
-    const init = { method, headers, body: (body as Uint8Array<ArrayBuffer> | undefined) ?? null, signal: attempt.signal };
+    const init = { method, headers, body: fetchBody(method, body as Uint8Array<ArrayBuffer> | undefined), signal: attempt.signal };
     const response = await send(url, { ...init, redirect: "manual", cache: "no-store" });
     return { status: response.status, header: (name) => response.headers.get(name) ?? undefined, body: readStream(response.body) };
   } catch (error) {
     attempt.mayHaveBeenSent = !isConnectError(error);
     throw error;
   }
+}
+
+/**
+ * After a broken connection, Deno resends a request by itself and hides the first attempt, so a write that was applied could be reported as
+ * not applied. Deno does not resend a `Blob`, because it streams that.
+ */
+function fetchBody(method: string, body: Uint8Array<ArrayBuffer> | undefined): BodyInit | null {
+  if (isDeno && method !== "GET") {
+    return new Blob(body ? [body] : []);
+  }
+
+  return body ?? null;
 }
 
 function isConnectError(error: unknown): boolean {
