@@ -17,14 +17,15 @@ final class Activity {
 
     /** Runs an operation in the background. */
     void start(Runnable operation) {
-        begin();
-        Threads.POOL.execute(() -> {
+        Thread thread = Threads.daemon("cleanup", () -> {
             try {
                 operation.run();
             } finally {
                 end();
             }
         });
+        begin();
+        thread.start();
     }
 
     /** Waits regardless of interrupts, and returns false if operations are still in flight at the deadline. */

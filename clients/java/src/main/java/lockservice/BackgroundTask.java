@@ -45,6 +45,11 @@ public abstract class BackgroundTask implements AutoCloseable {
             void step() throws InterruptedException {
                 loop.run();
             }
+
+            @Override
+            boolean isWatcher() {
+                return true;
+            }
         }.start();
     }
 
@@ -56,6 +61,11 @@ public abstract class BackgroundTask implements AutoCloseable {
 
     /** Runs in the closing thread if the task has not ended in time. */
     void abandon() {}
+
+    /** A closing client stops its watchers last, because the handlers that are still running may depend on them. */
+    boolean isWatcher() {
+        return false;
+    }
 
     /** Whether the task waits for the calling thread, which therefore must not wait for the task. */
     boolean ownsCurrentThread() {

@@ -27,6 +27,8 @@ final class Call {
     /** How long the service may delay its response. */
     long wait;
 
+    Waits.Kind waitKind = Waits.Kind.STANDING;
+
     /** A limit for the retries in addition to the client's retry timeout. */
     long retryLimit = Clock.FOREVER;
 
@@ -38,13 +40,13 @@ final class Call {
     /** Whether the call only ends leases. The service keeps no record of it, so the retry of an applied attempt gets a 410. */
     boolean endsLease;
 
-    /** Whether the call gives something back. Such a call is retried after status 429, and still works after the client was closed. */
+    /** Whether the call gives something back. Such a call still works after the client was closed. */
     boolean isCleanup;
 
     /** Whether the call renews or may end a lease, so that it must not queue behind other calls. */
     boolean isForHolder;
 
-    /** When the call left the client's queue, before its first attempt. */
+    /** When the first attempt with the current idempotency key was sent. */
     long startedAt;
 
     /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this undoes it. */
@@ -124,7 +126,8 @@ final class Call {
         return header("Content-Type", contentType);
     }
 
-    Call waiting(long nanos) {
+    Call waiting(long nanos, Waits.Kind kind) {
+        waitKind = kind;
         wait = nanos;
         return this;
     }

@@ -25,14 +25,13 @@ public final class ClientBuilder {
     private @Nullable String owner;
     private @Nullable ObjectMapper objectMapper;
     private Duration retryTimeout = Duration.ofSeconds(30);
-    private boolean retryTooManyRequests;
 
     ClientBuilder() {}
 
     /**
      * Sets the base URLs of the service's instances, which may include a path. The client routes by resource, and fails over after
      * an error. The default is {@code LOCKSERVICE_URL}, or else {@code http://127.0.0.1:8080}. The variable, and each argument, can be a
-     * comma-separated list.
+     * comma-separated list. The URLs must belong to one installation, because two stores would each grant the same lock.
      */
     public ClientBuilder urls(String... baseUrls) {
         return urls(List.of(baseUrls));
@@ -102,12 +101,6 @@ public final class ClientBuilder {
         return this;
     }
 
-    /** Sets whether calls that do not wait are retried after a quota error (status 429). The default is false. */
-    public ClientBuilder retryTooManyRequests(boolean retry) {
-        retryTooManyRequests = retry;
-        return this;
-    }
-
     /**
      * Sets the mapper for message bodies and other values of the application. The client uses a copy that also rejects missing and null
      * record components, and values that would lose data. The default mapper ignores unknown fields, rejects NaN and infinities, reads
@@ -129,12 +122,13 @@ public final class ClientBuilder {
         boolean hasKey = tokenSupplier != null || key != null || keyFile != null;
         boolean hasPemFiles = certificateFile != null || authorityFile != null;
         Credentials credentials = new Credentials(
+                instances.urls,
                 tokenSupplier,
                 hasKey ? key : variable("LOCKSERVICE_KEY"),
                 hasKey ? keyFile : pathVariable("LOCKSERVICE_KEY_FILE"),
                 sslContext,
                 hasPemFiles ? new PemFiles(certificateFile, privateKeyFile, authorityFile) : null);
-        Requester requester = new Requester(instances, credentials, Clock.nanos(retryTimeout), retryTooManyRequests);
+        Requester requester = new Requester(instances, credentials, Clock.nanos(retryTimeout));
         String name = owner == null ? hostName() + ":" + ProcessHandle.current().pid() : owner;
         return new LockServiceClient(requester, new Json(objectMapper), name);
     }

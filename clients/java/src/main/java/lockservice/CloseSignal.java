@@ -8,6 +8,9 @@ import java.util.concurrent.Semaphore;
 
 /** Ends the waits of a client when the client is closed. */
 final class CloseSignal {
+    /** For cleanups and background renewals, which must still work after the client was closed. */
+    static final CloseSignal NEVER = new CloseSignal();
+
     private final Set<Semaphore> waiting = ConcurrentHashMap.newKeySet();
     private volatile boolean isClosed;
 

@@ -111,7 +111,8 @@ public final class Config extends Resource {
             String known = reported.get();
             Optional<Value> value;
             try {
-                Response response = requester.await(read().header("If-None-Match", known).waiting(known == null ? 0 : Requester.POLL_TIME));
+                long wait = known == null ? 0 : Requester.POLL_TIME;
+                Response response = requester.await(read().header("If-None-Match", known).waiting(wait, Waits.Kind.STANDING));
                 if (response.status() == 304) {
                     return;
                 }

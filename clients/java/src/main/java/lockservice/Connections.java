@@ -6,22 +6,37 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jetbrains.annotations.Nullable;
 
 /**
- * The {@link HttpClient} for one set of TLS settings, which is replaced after a silent or broken exchange. Thread-safe.
+ * The {@link ConnectionPool} for one set of TLS settings, which is replaced after a silent or broken exchange. Thread-safe.
  *
  * <p>Two faults would otherwise last. Behind a TCP load balancer, the pooled connections may all lead to the same frozen instance, and an
  * {@code HttpClient} cannot drop them. And an {@code OutOfMemoryError} ends its selector thread, after which no request completes.
- * Exchanges in flight continue with the old {@code HttpClient}, whose thread ends when it is garbage collected.
+ *
+ * <p>A replaced pool is <i>draining</i>: its exchanges continue, and the last one closes it. A wait or an event stream can thus keep the
+ * pool's idle sockets open until they time out. So that repeated failures cannot use up the process's files, a pool is replaced only once a
+ * minute while several are draining.
  */
 final class Connections {
-    /** An {@code HttpClient} without any response has no pooled connections. Keeping it this long limits the garbage of an outage. */
-    private static final long MIN_AGE_WITHOUT_RESPONSE = MINUTES.toNanos(1);
+    /** Allows for one lost SYN, which is resent after a second. It does not include the lookup of the URL's host. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
+
+    /** {@code java.net.http} counts the TLS handshake and the lookup of a proxy as part of connecting. */
+    private static final Duration TLS_OR_PROXY_CONNECT_TIMEOUT = Duration.ofSeconds(4);
+
+    private static final long REPLACEMENT_INTERVAL = MINUTES.toNanos(1);
+    private static final int MAX_DRAINING = 2;
+
+    /** A stale connection that breaks costs one quick retry, but a silent one costs 8 s. */
+    private static final int MAX_DRAINING_AFTER_SILENCE = 4;
 
     private final HostAddresses addresses = new HostAddresses();
     private final HttpClient.Builder builder = HttpClient.newBuilder()
@@ -29,67 +44,122 @@ final class Connections {
             .version(HttpClient.Version.HTTP_1_1)
             // A redirect could leak the token.
             .followRedirects(HttpClient.Redirect.NEVER)
-            .connectTimeout(Duration.ofNanos(Exchange.MAX_SILENCE / 2))
             .proxy(addresses)
             .executor(Threads.POOL);
 
-    private @Nullable HttpClient current;
+    private @Nullable ConnectionPool current;
     private long keptUntil;
+    private int draining;
+    private boolean isClosed;
 
-    /** The {@code HttpClient} and the address that one exchange uses. */
+    /** The pool and the address that one exchange uses. */
     final class Route {
-        private final HttpClient http;
-        private final Runnable tryNextAddress;
+        private final String baseUrl;
+        private volatile @Nullable ConnectionPool pool;
+        private volatile HostAddresses.Choice address;
 
-        private Route(HttpClient http, Runnable tryNextAddress) {
-            this.http = http;
-            this.tryNextAddress = tryNextAddress;
+        private Route(String baseUrl) {
+            this.baseUrl = baseUrl;
+            address = addresses.resolve(URI.create(baseUrl));
         }
 
         void send(HttpRequest request, BodyHandler<Void> handler) throws IOException, InterruptedException {
-            http.send(request, head -> {
-                onResponse(http);
-                return handler.apply(head);
-            });
+            pool = beginExchange();
+            try {
+                sendToAnyAddress(request, head -> {
+                    pool.respondedUrls.add(baseUrl);
+                    return handler.apply(head);
+                });
+            } finally {
+                endExchange(pool);
+            }
         }
 
         void failed(Throwable cause) {
-            tryNextAddress.run();
-            if (!(cause instanceof ConnectException)) {
-                discard(http);
+            address.leave().run();
+            if (pool != null && !isConnectFailure(cause)) {
+                replace(pool, baseUrl, cause instanceof HttpTimeoutException ? MAX_DRAINING_AFTER_SILENCE : MAX_DRAINING);
+            }
+        }
+
+        private void sendToAnyAddress(HttpRequest request, BodyHandler<Void> handler) throws IOException, InterruptedException {
+            for (int tried = 1; ; tried++) {
+                try {
+                    pool.http.send(request, handler);
+                    return;
+                } catch (IOException e) {
+                    if (tried >= address.count() || !isConnectFailure(e) || Exchange.isOutOfFiles(e)) {
+                        throw e;
+                    }
+                    address.leave().run();
+                    address = addresses.resolve(request.uri());
+                }
             }
         }
     }
 
-    Connections(@Nullable SSLContext sslContext) {
+    Connections(List<String> urls, @Nullable SSLContext sslContext) {
+        boolean isDirectHttp = urls.stream().map(URI::create).allMatch(HostAddresses::isDirectHttp);
+        builder.connectTimeout(isDirectHttp ? CONNECT_TIMEOUT : TLS_OR_PROXY_CONNECT_TIMEOUT);
         if (sslContext != null) {
             builder.sslContext(sslContext);
         }
-        current = builder.build();
+        current = new ConnectionPool(builder);
+    }
+
+    static boolean isConnectFailure(@Nullable Throwable failure) {
+        return failure instanceof ConnectException || failure instanceof HttpConnectTimeoutException;
     }
 
     /** May block while the host name is resolved. */
-    Route routeTo(URI url) {
-        return new Route(current(), addresses.resolve(url));
+    Route routeTo(String baseUrl) {
+        return new Route(baseUrl);
     }
 
-    private synchronized HttpClient current() {
-        if (current == null) {
-            current = builder.build();
-            keptUntil = Clock.now() + MIN_AGE_WITHOUT_RESPONSE;
+    /** From now on, closes the connections whenever no exchange is in flight. Late releases can still be sent. */
+    synchronized void close() {
+        isClosed = true;
+        if (current != null && current.exchanges == 0) {
+            drainCurrent();
         }
+    }
+
+    private synchronized ConnectionPool beginExchange() {
+        if (current == null) {
+            current = new ConnectionPool(builder);
+            keptUntil = Clock.now() + REPLACEMENT_INTERVAL;
+        }
+        current.exchanges++;
         return current;
     }
 
-    private synchronized void onResponse(HttpClient http) {
-        if (http == current) {
-            keptUntil = 0;
+    private synchronized void endExchange(ConnectionPool pool) {
+        pool.exchanges--;
+        if (pool != current) {
+            closeIfDrained(pool);
+        } else if (isClosed) {
+            close();
         }
     }
 
-    private synchronized void discard(HttpClient http) {
-        if (http == current && Clock.now() >= keptUntil) {
-            current = null;
+    private synchronized void replace(ConnectionPool pool, String failedUrl, int maxDraining) {
+        boolean isUrgent = pool.respondedUrls.contains(failedUrl) && draining < maxDraining;
+        if (pool == current && (isUrgent || Clock.now() >= keptUntil)) {
+            drainCurrent();
+        }
+    }
+
+    private void drainCurrent() {
+        ConnectionPool pool = current;
+        current = null;
+        draining++;
+        closeIfDrained(pool);
+    }
+
+    private void closeIfDrained(ConnectionPool pool) {
+        if (pool.exchanges == 0) {
+            draining--;
+            pool.close();
         }
     }
 }

@@ -72,7 +72,7 @@ public final class Counter extends Resource {
 
     /** Waits until the counter is at least the value, and throws {@link CounterOutOfRangeException} if the wait elapses first. */
     public State awaitAtLeast(long value, Duration wait) throws InterruptedException {
-        return requester.await(read().query("atLeast", value).waiting(Clock.nanos(wait))).as(State.class);
+        return requester.await(read().query("atLeast", value).waiting(Clock.nanos(wait), Waits.Kind.CONDITION)).as(State.class);
     }
 
     /** Like {@link #awaitAtLeast}. Cancel the future to give up. */
@@ -82,7 +82,7 @@ public final class Counter extends Resource {
 
     /** Waits until the counter is at most the value, and throws {@link CounterOutOfRangeException} if the wait elapses first. */
     public State awaitAtMost(long value, Duration wait) throws InterruptedException {
-        return requester.await(read().query("atMost", value).waiting(Clock.nanos(wait))).as(State.class);
+        return requester.await(read().query("atMost", value).waiting(Clock.nanos(wait), Waits.Kind.CONDITION)).as(State.class);
     }
 
     /** Like {@link #awaitAtMost}. Cancel the future to give up. */

@@ -7,6 +7,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -16,6 +17,7 @@ import org.jetbrains.annotations.Nullable;
 final class Credentials {
     private static final long REREAD_INTERVAL = SECONDS.toNanos(1);
 
+    private final List<String> urls;
     private final @Nullable Supplier<String> callback;
     private final @Nullable Path keyFile;
     private final @Nullable PemFiles pemFiles;
@@ -36,11 +38,13 @@ final class Credentials {
     }
 
     Credentials(
+            List<String> urls,
             @Nullable Supplier<String> callback,
             @Nullable String key,
             @Nullable Path keyFile,
             @Nullable SSLContext sslContext,
             @Nullable PemFiles pemFiles) {
+        this.urls = urls;
         this.callback = callback;
         this.keyFile = callback == null && key == null ? keyFile : null;
         this.pemFiles = sslContext == null ? pemFiles : null;
@@ -49,7 +53,7 @@ final class Credentials {
             if (this.keyFile != null) {
                 this.key = readKey(this.keyFile);
             }
-            http = new Connections(this.pemFiles == null ? sslContext : this.pemFiles.loadIfChanged());
+            http = new Connections(urls, this.pemFiles == null ? sslContext : this.pemFiles.loadIfChanged());
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalArgumentException("Cannot load the client's credentials: " + e, e);
         }
@@ -77,6 +81,10 @@ final class Credentials {
         }
     }
 
+    synchronized void closeConnections() {
+        http.close();
+    }
+
     /** A file can be missing or incomplete in the middle of a rotation. The last good value then stays in use. */
     private synchronized void reread() {
         readAt = Clock.now();
@@ -91,7 +99,9 @@ final class Credentials {
             SSLContext changed = pemFiles == null ? null : pemFiles.loadIfChanged();
             if (changed != null) {
                 // Pooled connections and resumed TLS sessions would keep presenting the old certificate.
-                http = new Connections(changed);
+                Connections previous = http;
+                http = new Connections(urls, changed);
+                previous.close();
             }
         } catch (IOException | GeneralSecurityException e) {
             Threads.LOG.log(Level.DEBUG, "Cannot read the certificate files again.", e);

@@ -112,10 +112,22 @@ public final class DistributedQueue<T> extends Resource {
      * @param lease how long the messages are hidden from other consumers. They count as lost after four fifths of that time
      */
     public List<Message<T>> dequeue(int max, Duration wait, Duration lease) throws InterruptedException {
+        return dequeue(max, wait, lease, Waits.Kind.COMPETING);
+    }
+
+    List<Message<T>> dequeue(int max, Duration wait, Duration lease, Waits.Kind kind) throws InterruptedException {
+        List<Message<T>> messages = leaseMessages(max, wait, lease, kind);
+        for (Message<T> message : messages) {
+            message.lease.addListener(message.lease::logLoss);
+        }
+        return messages;
+    }
+
+    private List<Message<T>> leaseMessages(int max, Duration wait, Duration lease, Waits.Kind kind) throws InterruptedException {
         long ttl = MILLISECONDS.toNanos(lease.toMillis());
         Consumer<Response> giveBack = late -> giveBack(toMessages(late, 0, ttl));
         Call call = Call.leaseRequest(path + "/dequeue", Fields.of("max", max).with("leaseMs", lease).with("owner", client.owner()))
-                .waiting(Clock.nanos(wait))
+                .waiting(Clock.nanos(wait), kind)
                 .undoneBy(giveBack);
         client.leases.activity.begin();
         try {
@@ -218,7 +230,7 @@ public final class DistributedQueue<T> extends Resource {
         Response response = client.leases.sendCleanup(call.retryingAtMost(retryLimit));
         // After a retry, "lost" may only mean that the first attempt has settled the messages.
         if (!response.mayBeDuplicate() && !response.field("lost").isEmpty()) {
-            throw Problem.local("lease-lost", "The lease on a message of " + this + " had ended.").toException(null);
+            throw Problem.local("lease-lost", "It had expired or was revoked.").toException(null);
         }
     }
 

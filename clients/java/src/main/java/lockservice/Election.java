@@ -100,7 +100,7 @@ public final class Election extends Resource {
 
     /** Like {@link #get}, but first waits for a leader of a later term, or until the wait elapses. */
     public State getAfter(long term, Duration wait) throws InterruptedException {
-        return requester.await(read().query("after", term).waiting(Clock.nanos(wait))).as(State.class);
+        return requester.await(read().query("after", term).waiting(Clock.nanos(wait), Waits.Kind.STANDING)).as(State.class);
     }
 
     /** Revokes the leader's lease, and records the reason in the audit log. Stop the leader first: it may not notice at once. */

@@ -4,10 +4,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -65,6 +63,7 @@ final class Exchange implements AutoCloseable {
     private volatile @Nullable ResponseInfo head;
     private volatile @Nullable Throwable failure;
     private volatile boolean isComplete;
+    private boolean hasFailedInstance;
 
     /**
      * Starts the exchange.
@@ -96,7 +95,14 @@ final class Exchange implements AutoCloseable {
 
     /** Waits for the end of the response. Returns false if a heartbeat arrives after {@code limit} instead. */
     boolean awaitEnd(long limit) throws InterruptedException {
-        awaitUntil(() -> Clock.now() >= limit);
+        try {
+            awaitUntil(() -> Clock.now() >= limit);
+        } catch (InterruptedException e) {
+            if (head == null) {
+                requester.probes.start(baseUrl);
+            }
+            throw e;
+        }
         return isComplete;
     }
 
@@ -104,9 +110,18 @@ final class Exchange implements AutoCloseable {
     Problem rejectedWith(Response response) {
         Problem problem = Problem.of(baseUrl, response);
         if (problem.isInstanceFailure()) {
-            requester.instances.fail(baseUrl);
+            failInstance();
         }
         return problem;
+    }
+
+    void failInstance() {
+        hasFailedInstance = true;
+        requester.instances.fail(baseUrl);
+    }
+
+    boolean hasFailedInstance() {
+        return hasFailedInstance;
     }
 
     /** Waits for the response's headers. */
@@ -132,10 +147,7 @@ final class Exchange implements AutoCloseable {
 
     /** Returns false only if the service cannot have received the whole request. Call it after {@link #close}. */
     boolean mayHaveBeenSent() {
-        boolean neverConnected = failure instanceof ConnectException
-                || failure instanceof HttpConnectTimeoutException
-                || failure instanceof SSLHandshakeException
-                || isOutOfFiles(failure);
+        boolean neverConnected = Connections.isConnectFailure(failure) || failure instanceof SSLHandshakeException || isOutOfFiles(failure);
         return upload.get() == Upload.STARTED && !(neverConnected && request.body().length == 0);
     }
 
@@ -173,7 +185,7 @@ final class Exchange implements AutoCloseable {
         }
         // Without an identity, the token callback has failed, which says nothing about the instance.
         if (identity != null) {
-            requester.instances.fail(baseUrl);
+            failInstance();
         }
         if (route != null) {
             route.failed(cause);
@@ -191,7 +203,7 @@ final class Exchange implements AutoCloseable {
             if (request.body().length == 0) {
                 startUpload();
             }
-            route = current.http.routeTo(URI.create(baseUrl));
+            route = current.http.routeTo(baseUrl);
             route.send(builder.build(), this::onHead);
             isComplete = failure == null;
         } catch (Throwable e) {

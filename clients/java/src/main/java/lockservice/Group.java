@@ -78,8 +78,8 @@ public final class Group extends Resource {
     public Assignment nextAssignment(Lease membership, Assignment previous, List<Partition> released, Duration wait)
             throws InterruptedException {
         Fields request = Fields.of("partitions", previous.partitions()).with("after", previous.generation()).with("released", released);
-        Call call = Call.leaseRequest(path + "/assignment", membership.withId(request)).waiting(Clock.nanos(wait));
-        return membership.sendAsHolder(call).as(Assignment.class);
+        Call call = Call.leaseRequest(path + "/assignment", membership.withId(request));
+        return membership.sendAsHolder(call.waiting(Clock.nanos(wait), Waits.Kind.STANDING)).as(Assignment.class);
     }
 
     /** Returns the members. */
@@ -93,7 +93,7 @@ public final class Group extends Resource {
      * @throws LockServiceException with the code {@code too-few-members}, if the wait elapses
      */
     public State awaitMembers(int members, Duration wait) throws InterruptedException {
-        return requester.await(read().query("members", members).waiting(Clock.nanos(wait))).as(State.class);
+        return requester.await(read().query("members", members).waiting(Clock.nanos(wait), Waits.Kind.CONDITION)).as(State.class);
     }
 
     /** Revokes a member's lease, so that its partitions are reassigned. Stop the member first. */

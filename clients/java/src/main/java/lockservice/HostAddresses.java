@@ -25,14 +25,25 @@ final class HostAddresses extends ProxySelector {
     /** The address for each host and port that does not use its first address. */
     private final Map<String, InetAddress> alternatives = new ConcurrentHashMap<>();
 
-    /** Resolves the URL's host, and returns the action that leaves its current address. Concurrent failures advance only once. */
-    Runnable resolve(URI url) {
+    /**
+     * The address that requests for a host currently go to.
+     *
+     * @param count the number of addresses to choose from, or 0 if there is no choice
+     * @param leave moves on to the next address. Concurrent failures advance only once
+     */
+    record Choice(int count, Runnable leave) {}
+
+    static boolean isDirectHttp(URI url) {
+        return url.getScheme().equals("http") && configuredProxies(url).equals(DIRECT);
+    }
+
+    Choice resolve(URI url) {
         String authority = url.getAuthority();
         List<InetAddress> all = addressesOf(url);
         InetAddress current = alternatives.computeIfPresent(authority, (key, address) -> all.contains(address) ? address : null);
         int next = current == null ? 1 : all.indexOf(current) + 1;
         InetAddress successor = next < all.size() ? all.get(next) : null;
-        return () -> alternatives.compute(authority, (key, address) -> address == current ? successor : address);
+        return new Choice(all.size(), () -> alternatives.compute(authority, (key, address) -> address == current ? successor : address));
     }
 
     @Override
@@ -51,8 +62,7 @@ final class HostAddresses extends ProxySelector {
 
     private static List<InetAddress> addressesOf(URI url) {
         try {
-            boolean canChoose = url.getScheme().equals("http") && configuredProxies(url).equals(DIRECT);
-            return canChoose ? List.of(InetAddress.getAllByName(url.getHost())) : List.of();
+            return isDirectHttp(url) ? List.of(InetAddress.getAllByName(url.getHost())) : List.of();
         } catch (UnknownHostException e) {
             // A pooled connection may still work. Otherwise the request reports the failure.
             return List.of();

@@ -96,13 +96,13 @@ public final class Lease implements AutoCloseable {
      */
     public void onLost(Runnable listener) {
         Objects.requireNonNull(listener, "listener");
-        state.addListener(() -> {
+        state.addListener(Threads.withContextClassLoader(() -> {
             try {
                 listener.run();
             } catch (RuntimeException e) {
                 Threads.LOG.log(Level.WARNING, "A listener of the lease on " + resource + " failed.", e);
             }
-        });
+        }));
     }
 
     /**
@@ -210,7 +210,7 @@ public final class Lease implements AutoCloseable {
             return leases.requester.await(call);
         } catch (LeaseLostException e) {
             state.endAsRevoked();
-            throw e;
+            throw state.withName(e);
         }
     }
 
@@ -223,11 +223,11 @@ public final class Lease implements AutoCloseable {
             leases.sendCleanup(call.cleanup().retryingAtMost(state.remaining()));
         } catch (LeaseLostException e) {
             state.releasedTooLate();
-            throw e;
+            throw state.withName(e);
         } catch (LockServiceException e) {
             if (e instanceof OutcomeUnknownException) {
                 state.mayBeReleased();
-            } else if (!e.isTransient()) {
+            } else if (!e.isTransient() || e.problem.isStoreFull()) {
                 leases.release(List.of(state), resource.path, Requester.CLEANUP_TIMEOUT);
             }
             throw e;

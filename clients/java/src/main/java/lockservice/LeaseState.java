@@ -1,7 +1,9 @@
 package lockservice;
 
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jetbrains.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ final class LeaseState {
     final long fencingToken;
 
     private final List<Runnable> listeners = new ArrayList<>();
+    private final AtomicBoolean isLossLogged = new AtomicBoolean();
     private Status status = Status.HELD;
     private String reason = "";
     private long ttl;
@@ -144,11 +147,20 @@ final class LeaseState {
     /** Records that the release found the lease already ended. */
     void releasedTooLate() {
         lose("had expired or was revoked before its release");
+        logLoss();
     }
 
     /** Records that a request which can release the lease has an unknown outcome, so that another client may hold the resource. */
     void mayBeReleased() {
         lose("may have been released by a request whose outcome is unknown");
+        logLoss();
+    }
+
+    /** Logs the loss of a lost lease, once. A logger may block, so the renewer's thread must not call this. */
+    void logLoss() {
+        if (status() == Status.LOST && isLossLogged.compareAndSet(false, true)) {
+            Threads.LOG.log(Level.WARNING, () -> toException(null).getMessage());
+        }
     }
 
     private synchronized void lose(String newReason) {
@@ -177,8 +189,15 @@ final class LeaseState {
     /** Describes why the lease ended. The cause is the work's own failure, or else the last failed renewal. */
     synchronized LockServiceException toException(@Nullable Throwable workFailure) {
         String code = status == Status.CLOSED ? "client-closed" : "lease-lost";
-        Problem problem = Problem.local(code, "The lease on " + description + " " + reason + ".");
+        String verdict = status == Status.LOST ? " is lost: it " : " ";
+        Problem problem = Problem.local(code, "The lease on " + description + verdict + reason + ".");
         return problem.toException(workFailure == null ? renewalFailure : workFailure);
+    }
+
+    /** Adds the resource's name to the service's report that the lease has ended. */
+    LockServiceException withName(LeaseLostException rejection) {
+        String detail = "The lease on " + description + " is lost. " + rejection.problem.detail();
+        return new Problem(rejection.code(), rejection.status(), detail, null, rejection.problem.fields()).toException(null);
     }
 
     /**

@@ -71,10 +71,11 @@ final class Leases {
 
     Outcome request(Resource resource, String path, Fields fields, long wait, boolean autoRenew) throws InterruptedException {
         long end = Clock.now() + wait;
+        Waits.Kind kind = resource instanceof Election ? Waits.Kind.STANDING : Waits.Kind.COMPETING;
         activity.begin();
         try {
             for (long remaining = wait; ; remaining = Math.max(end - Clock.now(), Math.min(wait, 1))) {
-                Call call = Call.leaseRequest(path, fields).waiting(remaining).undoneBy(late -> {
+                Call call = Call.leaseRequest(path, fields).waiting(remaining, kind).undoneBy(late -> {
                     Lease unwanted = toLease(resource, late);
                     if (unwanted != null) {
                         unwanted.release();
@@ -236,7 +237,7 @@ final class Leases {
         lease.state.addListener(() -> {
             if (lease.state.status() == LeaseState.Status.LOST) {
                 held.remove(lease.id());
-                Threads.LOG.log(autoRenew ? Level.WARNING : Level.DEBUG, () -> lease.state.toException(null).getMessage());
+                lease.state.logLoss();
             }
         });
         renewer.add(lease.state, autoRenew);

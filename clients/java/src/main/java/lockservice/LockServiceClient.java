@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jetbrains.annotations.ApiStatus;
 
 /**
@@ -25,10 +26,11 @@ public final class LockServiceClient implements AutoCloseable {
 
     private final String owner;
 
-    /** Guards itself and {@code acceptsTasks}. */
+    /** Guards itself and {@code isStopped}. */
     private final Set<BackgroundTask> tasks = new HashSet<>();
 
-    private boolean acceptsTasks = true;
+    /** Matches the kinds of tasks that closing has stopped, and that therefore must not start. */
+    private Predicate<BackgroundTask> isStopped = task -> false;
 
     LockServiceClient(Requester requester, Json json, String owner) {
         this.requester = requester;
@@ -175,7 +177,7 @@ public final class LockServiceClient implements AutoCloseable {
      * Shuts the client down gracefully. It may be called more than once and from a shutdown hook, and it ignores interrupts.
      *
      * <ol>
-     *   <li>It stops all {@link BackgroundTask}s and waits for them. Their handlers can still use the client.
+     *   <li>It stops the workers and leaders, which can still use the client, and waits for them. It then stops the watchers.
      *   <li>It ends all other calls and leases with {@link ClientClosedException}, which interrupts work that runs in {@link Lease#call}.
      *   <li>It releases the leases, with the usual retries. The lease of interrupted work or of a {@link FencedLock} is renewed until the
      *       work has returned or unlocked, for which it waits up to 5 s. Every other lease that the client renews is released at once, so
@@ -186,23 +188,17 @@ public final class LockServiceClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        List<BackgroundTask> running;
-        synchronized (tasks) {
-            acceptsTasks = false;
-            running = List.copyOf(tasks);
-        }
-        running.forEach(BackgroundTask::stop);
-        if (running.stream().noneMatch(BackgroundTask::ownsCurrentThread)) {
-            running.forEach(BackgroundTask::close);
-        }
+        stopTasks(task -> !task.isWatcher());
+        stopTasks(BackgroundTask::isWatcher);
         requester.closeSignal.close();
         leases.close();
         leases.awaitClosed();
+        requester.credentials.closeConnections();
     }
 
     void register(BackgroundTask task) {
         synchronized (tasks) {
-            if (!acceptsTasks) {
+            if (isStopped.test(task)) {
                 throw Problem.local("client-closed", "The client is closed.").toException(null);
             }
             tasks.add(task);
@@ -212,6 +208,18 @@ public final class LockServiceClient implements AutoCloseable {
     void unregister(BackgroundTask task) {
         synchronized (tasks) {
             tasks.remove(task);
+        }
+    }
+
+    private void stopTasks(Predicate<BackgroundTask> kind) {
+        List<BackgroundTask> running;
+        synchronized (tasks) {
+            isStopped = isStopped.or(kind);
+            running = List.copyOf(tasks);
+        }
+        running.stream().filter(kind).forEach(BackgroundTask::stop);
+        if (running.stream().noneMatch(BackgroundTask::ownsCurrentThread)) {
+            running.stream().filter(kind).forEach(BackgroundTask::close);
         }
     }
 

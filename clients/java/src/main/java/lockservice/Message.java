@@ -162,10 +162,20 @@ public final class Message<T> {
         return Fields.of("delayMs", delay).with("reason", reason);
     }
 
+    /** Sends an ack or nack. The caller must have claimed the lease's release. */
+    void sendResult(String operation, Fields fields, long retryLimit) {
+        try {
+            queue.settle(operation, fields, List.of(lease), retryLimit);
+        } catch (LeaseLostException e) {
+            lease.releasedTooLate();
+            throw lease.withName(e);
+        }
+    }
+
     private void settle(String operation, Fields fields) {
         if (!lease.isHeld() || !lease.claimRelease()) {
             throw lease.toException(null);
         }
-        queue.settle(operation, fields, List.of(lease), Clock.FOREVER);
+        sendResult(operation, fields, Clock.FOREVER);
     }
 }

@@ -15,6 +15,8 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
     static final String UNREACHABLE = "unreachable";
     static final String IN_PROGRESS = "idempotency-in-progress";
 
+    private static final long MIN_RETRY_AFTER_OF_FULL_STORE = Duration.ofSeconds(5).toNanos();
+
     /** Describes a failure that the client detected itself. */
     static Problem local(String code, String detail) {
         return new Problem(code, 0, detail, null, Json.WIRE.createObjectNode());
@@ -55,6 +57,11 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
             case 429 -> !code.equals("rate-limited");
             default -> code.equals(UNREACHABLE) || code.equals(IN_PROGRESS) || code.equals("outcome-unknown");
         };
+    }
+
+    /** Distinguishes a limit on storage from throttling, whose Retry-After is shorter. */
+    boolean isStoreFull() {
+        return code.equals("quota-exceeded") && retryAfterNanos() >= MIN_RETRY_AFTER_OF_FULL_STORE;
     }
 
     /** Whether another instance may do better. */

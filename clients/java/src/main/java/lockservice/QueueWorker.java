@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -53,7 +52,7 @@ final class QueueWorker<T> extends BackgroundTask {
             reserved++;
         }
         try {
-            for (Message<T> message : queue.dequeue(reserved, Duration.ofNanos(Requester.POLL_TIME), lease)) {
+            for (Message<T> message : queue.dequeue(reserved, Duration.ofNanos(Requester.POLL_TIME), lease, Waits.Kind.STANDING)) {
                 startHandler(message);
                 reserved--;
             }
@@ -134,15 +133,24 @@ final class QueueWorker<T> extends BackgroundTask {
             // The claim fails if the handler has settled the message itself, for example in a transaction.
             if (message.lease.claimRelease()) {
                 sendResult(message, failure);
-            } else if (failure != null) {
+            } else if (hasOwnFailure(message, failure)) {
                 Threads.LOG.log(Level.WARNING, "The handler of " + message + " failed after its own ack or nack.", failure);
             }
         } catch (LockServiceException e) {
-            Threads.LOG.log(Level.WARNING, () -> "Cannot settle " + message + ", so it may be redelivered: " + e.getMessage());
+            if (hasOwnFailure(message, e)) {
+                Threads.LOG.log(Level.WARNING, () -> "Cannot settle " + message + ", so it may be redelivered: " + e.getMessage());
+            }
         } finally {
             renewer.remove(message.lease);
             unsettled.end();
         }
+    }
+
+    /** Whether there is a failure that does not just follow from the loss of the message's lease, which is logged separately. */
+    private static boolean hasOwnFailure(Message<?> message, @Nullable Throwable failure) {
+        boolean isLost = message.lease.status() == LeaseState.Status.LOST;
+        boolean followsFromLoss = isLost && (failure instanceof LeaseLostException || failure instanceof InterruptedException);
+        return failure != null && !followsFromLoss;
     }
 
     /**
@@ -150,19 +158,20 @@ final class QueueWorker<T> extends BackgroundTask {
      * ack and delete the unfinished message. Only a lease that was held to the end therefore leads to an ack.
      */
     private void sendResult(Message<T> message, @Nullable Throwable failure) {
-        List<LeaseState> leases = List.of(message.lease);
         long retryLimit = isStopping() ? Requester.CLEANUP_TIMEOUT : Clock.FOREVER;
         LeaseState.Status status = message.lease.status();
         if (!message.isStarted) {
-            queue.settle("nack", Message.RELEASED, leases, retryLimit);
+            message.sendResult("nack", Message.RELEASED, retryLimit);
         } else if (status == LeaseState.Status.CLOSED) {
-            queue.settle("nack", Message.nackFields(Duration.ZERO, "The worker stopped before its handler finished."), leases, retryLimit);
+            message.sendResult("nack", Message.nackFields(Duration.ZERO, "The worker stopped before its handler finished."), retryLimit);
         } else if (status == LeaseState.Status.LOST || failure != null) {
             Throwable cause = status == LeaseState.Status.LOST ? message.lease.toException(failure) : failure;
-            Threads.LOG.log(Level.WARNING, "Delivery " + message.deliveryCount() + " of " + message + " failed.", cause);
-            queue.settle("nack", Message.nackFields(retryDelay, cause.toString()), leases, retryLimit);
+            if (hasOwnFailure(message, failure)) {
+                Threads.LOG.log(Level.WARNING, "Delivery " + message.deliveryCount() + " of " + message + " failed.", failure);
+            }
+            message.sendResult("nack", Message.nackFields(retryDelay, cause.toString()), retryLimit);
         } else {
-            queue.settle("ack", Fields.NONE, leases, retryLimit);
+            message.sendResult("ack", Fields.NONE, retryLimit);
         }
     }
 }

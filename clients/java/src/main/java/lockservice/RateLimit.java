@@ -35,7 +35,7 @@ public final class RateLimit extends Resource {
 
     /** Consumes units, or throws {@link RateLimitedException} if the wait (up to 100 s) is too short. A cancelled wait is not refunded. */
     public State take(long cost, Duration wait) throws InterruptedException {
-        return requester.await(post("take", fields.with("cost", cost)).waiting(Clock.nanos(wait))).as(State.class);
+        return requester.await(post("take", fields.with("cost", cost)).waiting(Clock.nanos(wait), Waits.Kind.COMPETING)).as(State.class);
     }
 
     /** Like {@link #take(long, Duration)}. Cancel the future to give up. */

@@ -66,7 +66,7 @@ final class Renewer {
     /** Tracks a lease until it ends. Unless {@code isAutomatic} is set, the renewer only watches its deadline. */
     synchronized void add(LeaseState lease, boolean isAutomatic) {
         if (!isRunning) {
-            Threads.POOL.execute(this::run);
+            Threads.daemon("renewer", this::run).start();
             isRunning = true;
         } else if (lease.renewalDueAt() < wakeAt) {
             notifyAll();

@@ -30,8 +30,8 @@ final class Requester {
     final Instances instances;
     final Credentials credentials;
     final long retryTimeout;
-    final boolean retryTooManyRequests;
     final CloseSignal closeSignal = new CloseSignal();
+    final Probes probes = new Probes(this);
 
     /** The withdrawals of calls that were given up. */
     final Activity withdrawals = new Activity();
@@ -42,19 +42,18 @@ final class Requester {
     /** Measures the age of idempotency records. Tests replace it. */
     LongSupplier recordClock = Clock::now;
 
-    // Each kind of call has its own limiter, so that a burst of one kind does not delay the others. Background renewals and event streams
+    // Each kind of call has its own limits, so that a burst of one kind does not delay the others. Background renewals and event streams
     // have none.
     private final Limiter calls = new Limiter();
-    private final Limiter waits = new Limiter();
+    private final Waits waits = new Waits(this);
     private final Limiter holderCalls = new Limiter();
 
     private final AtomicLong nextOutageLog = new AtomicLong();
 
-    Requester(Instances instances, Credentials credentials, long retryTimeout, boolean retryTooManyRequests) {
+    Requester(Instances instances, Credentials credentials, long retryTimeout) {
         this.instances = instances;
         this.credentials = credentials;
         this.retryTimeout = retryTimeout;
-        this.retryTooManyRequests = retryTooManyRequests;
     }
 
     /** Sends a call that does not wait. */
@@ -75,30 +74,19 @@ final class Requester {
 
     /** Sends a call until it succeeds, fails permanently, or both its wait and the retry timeout have elapsed. */
     Response await(Call call) throws InterruptedException {
-        return limiterOf(call).run(call.wait, Math.min(retryTimeout, call.retryLimit), (wait, timeout) -> runRounds(call, wait, timeout));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        if (call.wait > 0) {
+            return waits.send(call);
+        }
+        Limiter limiter = call.isForHolder ? holderCalls : calls;
+        long timeout = Math.min(retryTimeout, call.retryLimit);
+        return limiter.run(timeout, closeSignalOf(call), remaining -> new Round(this, call, 0, remaining).run());
     }
 
-    private Limiter limiterOf(Call call) {
-        if (call.isForHolder) {
-            return holderCalls;
-        }
-        return call.wait > 0 ? waits : calls;
-    }
-
-    private Response runRounds(Call call, long wait, long timeout) throws InterruptedException {
-        call.startedAt = Clock.now();
-        long end = call.startedAt + wait;
-        for (long remaining = wait; ; remaining = Math.max(1, end - Clock.now())) {
-            try {
-                return new Round(this, call, remaining, timeout).run();
-            } catch (LockServiceException e) {
-                // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
-                if (remaining <= Call.MAX_WAIT || !isWaitTimeout(e.problem) || Clock.now() >= end) {
-                    throw e;
-                }
-                closeSignal.sleep(Math.min(MAX_BACKOFF, end - Clock.now()));
-            }
-        }
+    CloseSignal closeSignalOf(Call call) {
+        return call.isCleanup ? CloseSignal.NEVER : closeSignal;
     }
 
     /** Makes a single attempt. Its instance counts as failed if there is no response at {@code resendAt}, but the attempt continues. */
@@ -150,12 +138,5 @@ final class Requester {
     /** The Retry-After of a failed instance says nothing about the instances that have not been tried yet. */
     long retryAfter(Problem problem, int failures) {
         return problem.isInstanceFailure() && failures % instances.count() != 0 ? 0 : problem.retryAfterNanos();
-    }
-
-    private static boolean isWaitTimeout(Problem problem) {
-        return switch (problem.code()) {
-            case "lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members" -> true;
-            default -> false;
-        };
     }
 }

@@ -23,15 +23,13 @@ final class Round {
      */
     private static final long MAX_UNKNOWN_TIME = SECONDS.toNanos(110);
 
-    /** Cleanups and background renewals must still work after the client was closed. */
-    private static final CloseSignal NEVER_CLOSED = new CloseSignal();
-
     private final Requester requester;
     private final Call call;
     private final Call.Request request;
     private long wait;
     private long retryTimeout;
     private CloseSignal closeSignal;
+    private boolean logsOutages;
 
     /** Whether an attempt may have been applied although it failed. */
     private boolean mayBeApplied;
@@ -41,20 +39,25 @@ final class Round {
 
     private @Nullable LockServiceException lastFailure;
 
+    /** For a call that has a wait, a round without one is a try. */
     Round(Requester requester, Call call, long wait, long retryTimeout) {
         this.requester = requester;
         this.call = call;
         this.wait = wait;
         this.retryTimeout = retryTimeout;
-        closeSignal = call.isCleanup ? NEVER_CLOSED : requester.closeSignal;
+        closeSignal = requester.closeSignalOf(call);
+        logsOutages = call.wait > 0;
         Call.Request serialized = call.toRequest(wait);
         request = call.needsKey ? serialized.with("Idempotency-Key", UUID.randomUUID().toString()) : serialized;
     }
 
     /** Sends the request with retries. If the call ends without a definite response, it is withdrawn in the background. */
     Response run() throws InterruptedException {
+        call.startedAt = Clock.now();
+        // Omitting waitMs is not enough for a try, because once then waits for 10 s.
+        boolean isTry = wait == 0 && call.wait > 0;
         try {
-            return retry(request);
+            return retry(isTry ? request.waitingAtMost(0) : request);
         } catch (InterruptedException e) {
             InterruptedException interrupted = new InterruptedException("Interrupted during " + call.method + " " + call.path() + ".");
             interrupted.initCause(mayBeApplied ? outcomeUnknown() : lastFailure);
@@ -71,7 +74,7 @@ final class Round {
     }
 
     Response runOnce(String url) throws InterruptedException {
-        closeSignal = NEVER_CLOSED;
+        closeSignal = CloseSignal.NEVER;
         return attempt(url, request, Exchange.MAX_SILENCE, Clock.FOREVER).orElseThrow();
     }
 
@@ -119,8 +122,7 @@ final class Round {
             long now = Clock.now();
             waited += Math.min(now - sentAt, waitLeft);
             deadline = start + Math.max(wait, retryTimeout + waited);
-            boolean isOverQuota = failure.status() == 429 && !failure.code().equals("overloaded") && !failure.problem.isInstanceFailure();
-            if (isOverQuota && !requester.retryTooManyRequests && !call.isCleanup && !mayBeApplied) {
+            if (failure.problem.isStoreFull() && !call.endsLease && !mayBeApplied) {
                 deadline = start + wait;
             }
             failures += failure.problem.isInstanceFailure() ? 1 : 0;
@@ -129,7 +131,7 @@ final class Round {
                 break;
             }
             // A resend can arrive before the service has noticed the end of the previous attempt, which is not an outage.
-            if (wait > 0 && !failure.code().equals(Problem.IN_PROGRESS)) {
+            if (logsOutages && !failure.code().equals(Problem.IN_PROGRESS)) {
                 requester.logOutage(call.path(), failure);
             }
             closeSignal.sleep(Math.min(deadline - now, Math.max(Clock.jitter(retryAfter, 0.25), Clock.jitter(backoff / 2, 1))));
@@ -199,8 +201,9 @@ final class Round {
             return;
         }
         wait = 0;
+        logsOutages = false;
         retryTimeout = Requester.CLEANUP_TIMEOUT;
-        closeSignal = NEVER_CLOSED;
+        closeSignal = CloseSignal.NEVER;
         requester.withdrawals.start(() -> {
             try {
                 undo.accept(retry(request.waitingAtMost(0)));

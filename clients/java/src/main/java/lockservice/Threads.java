@@ -3,8 +3,8 @@ package lockservice;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.System.Logger.Level;
+import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.SynchronousQueue;
@@ -12,18 +12,24 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jetbrains.annotations.Nullable;
 
 /**
  * The client's daemon threads. The pool is unbounded and shared with nothing, so neither the application's executors nor a listener that
  * blocks can delay a renewal or the notification of a lost lease. Idle threads end by themselves.
+ *
+ * <p>Every task runs with the context class loader of the thread that started it. Under a launcher such as Spring Boot's, only that loader
+ * sees the application's classes.
  */
 final class Threads {
     static final System.Logger LOG = System.getLogger("lockservice");
 
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
-    static final ExecutorService POOL = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), task -> daemon(String.valueOf(NUMBERS.incrementAndGet()), task));
+    /** Null in a Java version without virtual threads. */
+    private static final @Nullable Method IS_VIRTUAL = findIsVirtual();
+
+    static final ExecutorService POOL = new Pool();
 
     private Threads() {}
 
@@ -31,11 +37,56 @@ final class Threads {
         T call() throws InterruptedException;
     }
 
+    private static final class Pool extends ThreadPoolExecutor {
+        Pool() {
+            super(0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>());
+            setThreadFactory(task -> daemon(String.valueOf(NUMBERS.incrementAndGet()), task));
+        }
+
+        /**
+         * The monitor excludes no other thread, but pins a virtual thread. Adding a thread takes the pool's lock. If a virtual thread gave
+         * up its carrier in that lock's queue, and pinned callers then took all carriers, the threads behind it would wait forever.
+         */
+        @Override
+        public void execute(Runnable task) {
+            Runnable withLoader = withContextClassLoader(task);
+            synchronized (withLoader) {
+                super.execute(withLoader);
+            }
+        }
+    }
+
+    /** Creates a thread for work that belongs to no caller. Tracing agents pass the caller's span on to the tasks of a pool. */
     static Thread daemon(String name, Runnable task) {
         // The thread outlives the request that happened to start it, so it must not inherit that request's thread-local values.
         Thread thread = new Thread(null, task, "lockservice-" + name, 0, false);
         thread.setDaemon(true);
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
         return thread;
+    }
+
+    /** Makes a task run with the calling thread's context class loader, in whichever thread it runs later. */
+    static Runnable withContextClassLoader(Runnable task) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        return () -> {
+            Thread thread = Thread.currentThread();
+            ClassLoader previous = thread.getContextClassLoader();
+            thread.setContextClassLoader(loader);
+            try {
+                task.run();
+            } finally {
+                thread.setContextClassLoader(previous);
+            }
+        };
+    }
+
+    /** Whether the calling thread is a virtual thread. */
+    static boolean isVirtual() {
+        try {
+            return IS_VIRTUAL != null && (boolean) IS_VIRTUAL.invoke(Thread.currentThread());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /**
@@ -80,25 +131,16 @@ final class Threads {
 
     /** Completes a blocking call regardless of interrupts, and preserves the calling thread's interrupt status. */
     static <T> T uninterruptibly(Blocking<T> call) {
-        Future<T> task = POOL.submit(call::call);
-        boolean interrupted = false;
+        DelegatedCall<T> delegated = new DelegatedCall<>(call);
+        delegated.start();
+        return delegated.awaitUninterruptibly();
+    }
+
+    private static @Nullable Method findIsVirtual() {
         try {
-            while (true) {
-                try {
-                    return task.get();
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            return Thread.class.getMethod("isVirtual");
+        } catch (NoSuchMethodException e) {
+            return null;
         }
     }
 }

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -13,15 +14,18 @@ import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,16 +34,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Driver {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Map<String, Lease> leases = new HashMap<>();
+    private final Map<String, Lease> leases = new ConcurrentHashMap<>();
+    private final Map<String, List<Future<Object>>> spawned = new HashMap<>();
 
     /** For each step "start", lets the work return and waits for its wrapper. */
     private final Map<String, Callable<?>> finishers = new HashMap<>();
 
-    private LockServiceClient client;
+    private volatile LockServiceClient client;
 
     private Driver() {}
 
     public static void main(String[] arguments) throws IOException {
+        System.setProperty("java.util.logging.SimpleFormatter.format", "%4$s: %5$s%n");
         warmUp();
         Driver driver = new Driver();
         PrintStream output = new PrintStream(System.out, true, UTF_8);
@@ -89,15 +95,21 @@ public final class Driver {
             case "open" -> open(step);
             case "close" -> client.close();
             case "lock" -> {
-                DistributedLock lock = client.lock(name).withTtl(ttl);
-                return step.has("cancelAfterMs") ? cancel(name, lock.acquireAsync(wait), step) : keep(name, lock.acquire(wait));
+                LockMode mode = step.path("mode").asText().equals("shared") ? LockMode.SHARED : LockMode.EXCLUSIVE;
+                DistributedLock lock = step.has("mode") ? client.lock(name).withTtl(ttl).withMode(mode) : client.lock(name).withTtl(ttl);
+                return step.has("cancelAfterMs") ? cancel(lock.acquireAsync(wait), step) : keep(step, lock.acquire(wait));
             }
             case "semaphore" -> {
-                return keep(name, client.semaphore(name).withTtl(ttl).withPermits(step.path("permits").asInt(1)).acquire(wait));
+                return keep(step, client.semaphore(name).withTtl(ttl).withPermits(step.path("permits").asInt(1)).acquire(wait));
             }
             case "campaign" -> {
-                return keep(name, client.election(name).withTtl(ttl).campaign(wait));
+                return keep(step, client.election(name).withTtl(ttl).campaign(wait));
             }
+            case "spawn" -> spawn(step);
+            case "join" -> {
+                return Map.of("outcomes", join(step.get("id").asText()));
+            }
+            case "consume" -> consume(name, step);
             case "start" -> start(name, step.get("under").asText(), ttl);
             case "finish" -> finishers.get(name).call();
             case "lease" -> {
@@ -109,6 +121,11 @@ public final class Driver {
                 CountDownLatch lost = new CountDownLatch(1);
                 leases.get(name).onLost(lost::countDown);
                 lost.await();
+                try {
+                    leases.get(name).check();
+                } catch (LockServiceException e) {
+                    return Map.of("message", e.getMessage());
+                }
             }
             case "release" -> leases.get(name).release();
             case "transact" -> {
@@ -119,6 +136,9 @@ public final class Driver {
                 return Map.of("value", client.counter(name).increment(step.path("by").asLong(1)));
             }
             case "counter" -> {
+                if (step.has("atLeast")) {
+                    return Map.of("value", client.counter(name).awaitAtLeast(step.get("atLeast").asLong(), wait).value());
+                }
                 return Map.of("value", client.counter(name).get().value());
             }
             case "put" -> put(step);
@@ -133,6 +153,15 @@ public final class Driver {
                 return client.queue(name, JsonNode.class)
                         .withTraceparent(step.path("traceparent").textValue())
                         .enqueue(step.get("body"), options);
+            }
+            case "dequeue" -> {
+                return Map.of("count", client.queue(name, JsonNode.class).dequeue(1, wait).size());
+            }
+            case "once" -> {
+                return Map.of("value", client.once(name).get(Integer.class, Duration.ofMinutes(10), lease -> {
+                    Thread.sleep(step.path("busyMs").asLong());
+                    return 1;
+                }));
             }
             case "ack" -> client.queue(name, JsonNode.class).dequeue(1, Duration.ZERO).get(0).ack();
             case "work" -> {
@@ -151,9 +180,7 @@ public final class Driver {
     }
 
     private void open(JsonNode step) {
-        ClientBuilder builder = LockServiceClient.builder()
-                .urls(JSON.convertValue(step.get("urls"), String[].class))
-                .retryTooManyRequests(step.path("retryTooManyRequests").asBoolean());
+        ClientBuilder builder = LockServiceClient.builder().urls(JSON.convertValue(step.get("urls"), String[].class));
         if (step.has("key")) {
             builder.key(step.get("key").asText());
         }
@@ -167,6 +194,41 @@ public final class Driver {
             builder.retryTimeout(millis(step, "retryTimeoutMs"));
         }
         client = builder.build();
+    }
+
+    private void spawn(JsonNode step) {
+        List<Future<Object>> copies = new ArrayList<>();
+        for (int number = 0; number < step.get("count").asInt(); number++) {
+            ObjectNode copy = step.get("step").deepCopy();
+            copy.put("name", copy.path("name").asText().replace("{i}", String.valueOf(number)));
+            FutureTask<Object> task = new FutureTask<>(() -> answer(copy));
+            Threads.daemon("caller", task).start();
+            copies.add(task);
+        }
+        spawned.put(step.get("id").asText(), copies);
+    }
+
+    private Map<String, Integer> join(String id) throws Exception {
+        Map<String, Integer> outcomes = new HashMap<>();
+        for (Future<Object> copy : spawned.remove(id)) {
+            outcomes.merge(JSON.valueToTree(copy.get()).path("error").asText("ok"), 1, Integer::sum);
+        }
+        return outcomes;
+    }
+
+    private void consume(String name, JsonNode step) throws InterruptedException {
+        CountDownLatch running = new CountDownLatch(1);
+        MessageHandler<JsonNode> handler = message -> {
+            running.countDown();
+            for (JsonNode inner : step.path("steps")) {
+                run(inner);
+            }
+            if (step.path("hang").asBoolean()) {
+                new CountDownLatch(1).await();
+            }
+        };
+        client.queue(name, JsonNode.class).worker(handler).shutdownTimeout(millis(step, "shutdownTimeoutMs")).start();
+        running.await();
     }
 
     private void start(String name, String under, Duration ttl) throws Exception {
@@ -199,16 +261,20 @@ public final class Driver {
         });
     }
 
-    private Object keep(String name, Lease lease) {
-        leases.put(name, lease);
+    private Object keep(JsonNode step, Lease lease) throws InterruptedException {
+        if (step.has("holdMs")) {
+            lease.run(held -> Thread.sleep(step.get("holdMs").asLong()));
+        } else {
+            leases.put(step.get("name").asText(), lease);
+        }
         return Map.of("fencingToken", lease.fencingToken());
     }
 
-    private Object cancel(String name, CompletableFuture<Lease> acquiring, JsonNode step) throws Exception {
+    private Object cancel(CompletableFuture<Lease> acquiring, JsonNode step) throws Exception {
         try {
-            return keep(name, acquiring.get(step.get("cancelAfterMs").asLong(), MILLISECONDS));
+            return keep(step, acquiring.get(step.get("cancelAfterMs").asLong(), MILLISECONDS));
         } catch (TimeoutException e) {
-            return acquiring.cancel(true) ? Map.of("error", "Cancelled") : keep(name, acquiring.get());
+            return acquiring.cancel(true) ? Map.of("error", "Cancelled") : keep(step, acquiring.get());
         } catch (ExecutionException e) {
             throw (Exception) e.getCause();
         }

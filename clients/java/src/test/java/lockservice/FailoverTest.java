@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
@@ -29,16 +30,10 @@ class FailoverTest extends TestService {
     void longWaitIsResentToTheSameInstanceWithTheSameKey() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         FakeService.Script script = request -> {
-            if (attempts.incrementAndGet() > 1) {
-                return Reply.grant(LONG.toMillis());
+            if (attempts.incrementAndGet() == 1) {
+                request.sendHeartbeats();
             }
-            request.exchange().getResponseHeaders().set("Preference-Applied", "heartbeat");
-            request.exchange().sendResponseHeaders(202, 0);
-            while (true) {
-                request.exchange().getResponseBody().write('\n');
-                request.exchange().getResponseBody().flush();
-                Thread.sleep(100);
-            }
+            return Reply.grant(LONG.toMillis());
         };
         try (FakeService service = new FakeService(script);
                 LockServiceClient waiter = service.client().urls(service.url() + "/a", service.url() + "/b").build()) {
@@ -62,6 +57,15 @@ class FailoverTest extends TestService {
 
             assertEquals(List.of(), warnings.messages);
         }
+    }
+
+    @Test
+    void everyKindOfDeadlineStartsAProbeInADaemonThreadThatEndsWithTheClient() throws Exception {
+        assertStartsProbe(counter -> inThread(counter::increment), call -> call.thread().interrupt());
+        assertStartsProbe(counter -> inThread(counter::get).result(), call -> call.cancel(true));
+        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.cancel(false));
+        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.orTimeout(1, MILLISECONDS));
+        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.completeOnTimeout(null, 1, MILLISECONDS));
     }
 
     @Test
@@ -153,6 +157,29 @@ class FailoverTest extends TestService {
     @Test
     void afterAFullHeapLostWorkIsInterruptedAndTheClientWorksAgain() throws Exception {
         runJava("-Xmx24m", "-XX:+UseSerialGC", FullHeap.class.getName(), name);
+    }
+
+    private <T> void assertStartsProbe(Function<Counter, T> start, Consumer<T> giveUp) throws Exception {
+        FakeService.Script frozen = request -> {
+            block();
+            return FakeService.LOST;
+        };
+        try (FakeService service = new FakeService(frozen)) {
+            try (LockServiceClient caller = service.client().urls(service.url() + "/a", service.url() + "/b").build()) {
+                T call = start.apply(caller.counter(name));
+                eventually(() -> !service.requests.isEmpty());
+
+                giveUp.accept(call);
+
+                eventually(() -> !service.requestsTo("/readyz").isEmpty());
+                assertEquals(List.of(true), probeThreads().map(Thread::isDaemon).toList());
+            }
+            eventually(() -> probeThreads().count() == 0);
+        }
+    }
+
+    private static Stream<Thread> probeThreads() {
+        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().equals("lockservice-probe"));
     }
 
     /** Runs a call against a script, while idempotency records age in fake time. Attempts beyond the script succeed. */

@@ -28,6 +28,17 @@ final class FakeService implements AutoCloseable {
         String header(String name) {
             return exchange.getRequestHeaders().getFirst(name);
         }
+
+        /** Keeps the request waiting, and throws when the client has closed the connection. */
+        void sendHeartbeats() throws IOException, InterruptedException {
+            exchange.getResponseHeaders().set("Preference-Applied", "heartbeat");
+            exchange.sendResponseHeaders(202, 0);
+            while (true) {
+                exchange.getResponseBody().write('\n');
+                exchange.getResponseBody().flush();
+                Thread.sleep(100);
+            }
+        }
     }
 
     /** Single quotes in the JSON stand for double quotes. */
@@ -59,7 +70,7 @@ final class FakeService implements AutoCloseable {
 
     FakeService(HttpServer server, Script script) throws IOException {
         this.server = server;
-        server.bind(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.bind(new InetSocketAddress("127.0.0.1", 0), 1024);
         server.setExecutor(threads);
         server.createContext("/", exchange -> serve(exchange, script));
         server.start();
@@ -76,6 +87,11 @@ final class FakeService implements AutoCloseable {
 
     List<Received> requestsTo(String suffix) {
         return requests.stream().filter(request -> request.path().endsWith(suffix)).toList();
+    }
+
+    /** Counts writes without their retries. */
+    long callsTo(String suffix) {
+        return requestsTo(suffix).stream().map(request -> request.header("Idempotency-Key")).distinct().count();
     }
 
     @Override

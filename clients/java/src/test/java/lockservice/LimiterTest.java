@@ -33,7 +33,7 @@ class LimiterTest extends TestService {
             List<Background<Long>> queued;
             try (LockServiceClient busy = service.client().retryTimeout(LONG).build()) {
                 burst(64, busy.counter("slow")::increment);
-                eventually(() -> service.requests.stream().map(request -> request.header("Idempotency-Key")).distinct().count() == 64);
+                eventually(() -> service.callsTo("/increment") == 64);
                 queued = burst(2, busy.counter("queued")::increment);
 
                 busy.lock(name).run(Lease::renew);
@@ -48,18 +48,18 @@ class LimiterTest extends TestService {
     @Test
     void queueOutlastsTheRetryTimeoutOnlyWhileTheServiceResponds() throws Exception {
         Limiter limiter = new Limiter();
-        Limiter.Sender slow = (wait, retryTimeout) -> {
+        Limiter.Sender slow = retryTimeout -> {
             Thread.sleep(1100);
             return Response.ofEndedLease(0);
         };
-        for (Background<Response> call : burst(100, () -> limiter.run(0, 0, slow))) {
+        for (Background<Response> call : burst(100, () -> limiter.run(0, CloseSignal.NEVER, slow))) {
             call.result().get();
         }
 
         AtomicInteger sent = new AtomicInteger();
-        List<Background<Response>> calls = burst(200, () -> limiter.run(0, 0, (wait, retryTimeout) -> {
+        List<Background<Response>> calls = burst(200, () -> limiter.run(0, CloseSignal.NEVER, retryTimeout -> {
             sent.incrementAndGet();
-            slow.send(wait, retryTimeout);
+            slow.send(retryTimeout);
             throw Problem.local(Problem.UNREACHABLE, "Timed out.").toException(null);
         }));
 

@@ -127,6 +127,9 @@ class QueueTest extends TestService {
         worker.complete(queue.worker(message -> {
                     started.countDown();
                     eventually(worker.get()::isStopping);
+                    CountDownLatch watching = new CountDownLatch(1);
+                    client.lock(name).watch(event -> watching.countDown());
+                    watching.await();
                     client.lock(name).run(lease -> client.counter(name).increment());
                 })
                 .start());

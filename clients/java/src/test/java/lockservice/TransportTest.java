@@ -1,5 +1,6 @@
 package lockservice;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -133,6 +134,23 @@ class TransportTest extends TestService {
             assertThrows(UnauthorizedException.class, () -> caller.counter(name).increment());
 
             Files.copy(file("new.key"), file("old.key"), StandardCopyOption.REPLACE_EXISTING);
+            assertEquals(1, caller.counter(name).increment());
+        }
+    }
+
+    @Test
+    void handshakeMayTakeLongerThanATcpConnect() throws Exception {
+        createCertificate("server");
+        HttpsServer https = HttpsServer.create();
+        https.setHttpsConfigurator(new HttpsConfigurator(new PemFiles(file("server.crt"), file("server.key"), null).loadIfChanged()) {
+            @Override
+            public void configure(HttpsParameters parameters) {
+                assertDoesNotThrow(() -> Thread.sleep(1800));
+                super.configure(parameters);
+            }
+        });
+        try (FakeService service = new FakeService(https, request -> ONE);
+                LockServiceClient caller = service.client().caFile(file("server.crt")).retryTimeout(LONG).build()) {
             assertEquals(1, caller.counter(name).increment());
         }
     }
