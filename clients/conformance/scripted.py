@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import _thread
 import http.client
 import http.server
 import json
@@ -189,8 +190,6 @@ class _Proxy:
 
 
 class _Instance(http.server.ThreadingHTTPServer):
-    daemon_threads = True
-    block_on_close = False
     request_queue_size = 1024
 
     def __init__(self, service: Service, number: int, port: int = 0) -> None:
@@ -211,6 +210,10 @@ class _Instance(http.server.ThreadingHTTPServer):
     def cut(self) -> None:
         for connection in list(self.connections):
             connection.cut()
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        # Thread.start waits until the new thread runs. On a busy machine, a burst of connections would time out in the backlog.
+        _thread.start_new_thread(self.process_request_thread, (request, client_address))
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Clients may disconnect at any time, so errors are not printed."""
