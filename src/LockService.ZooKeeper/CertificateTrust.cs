@@ -119,7 +119,11 @@ public static class CertificateTrust
         chain.Build(path[0]);
         X509Certificate2[] built = [.. chain.ChainElements.Select(element => element.Certificate)];
         bool isSame = built.Length == path.Length && built.Zip(path).All(pair => pair.First.RawData.SequenceEqual(pair.Second.RawData));
-        Array.ForEach(built, copy => copy.Dispose());
+        foreach (X509Certificate2 copy in built)
+        {
+            copy.Dispose();
+        }
+
         return isSame && (ErrorsOf(chain) & ~NoTrustedRoot) == X509ChainStatusFlags.NoError;
     }
 
@@ -163,7 +167,16 @@ public static class CertificateTrust
         (DateTimeOffset Start, DateTimeOffset End) validity = default;
         string? error = chainDecides ? FindError(chain!, out validity) : $"{errors}";
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        error ??= now >= validity.Start && now < validity.End ? null : nameof(X509ChainStatusFlags.NotTimeValid);
-        return error is null ? true : throw new AuthenticationException($"The server's certificate is not trusted: {error}.");
+        if (now < validity.Start || now >= validity.End)
+        {
+            error ??= nameof(X509ChainStatusFlags.NotTimeValid);
+        }
+
+        if (error is not null)
+        {
+            throw new AuthenticationException($"The server's certificate is not trusted: {error}.");
+        }
+
+        return true;
     }
 }

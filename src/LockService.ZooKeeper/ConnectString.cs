@@ -53,7 +53,12 @@ public sealed class ConnectString
         [
             .. hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(ParseServer),
         ];
-        return servers.Length > 0 ? new ConnectString(servers, chroot) : throw new FormatException("The connect string names no server.");
+        if (servers.Length == 0)
+        {
+            throw new FormatException("The connect string names no server.");
+        }
+
+        return new ConnectString(servers, chroot);
     }
 
     /// <summary>Returns a connect string with the same servers and no chroot.</summary>
@@ -89,8 +94,11 @@ public sealed class ConnectString
             throw new FormatException($"'{text}' has no valid port.");
         }
 
-        return host.Length is > 0 and <= LongestHost && port is > 0 and <= 65535
-            ? new ServerName(host, port)
-            : throw new FormatException($"'{text}' is not a server: write host:port.");
+        if (host.Length is > 0 and <= LongestHost && port is > 0 and <= 65535)
+        {
+            return new ServerName(host, port);
+        }
+
+        throw new FormatException($"'{text}' is not a server: write host:port.");
     }
 }

@@ -94,7 +94,12 @@ internal sealed class NameResolver(Func<string, IPAddress[]> system, TimeSpan li
         try
         {
             IPAddress[] addresses = system(host);
-            _known[host] = addresses.Length > 0 ? addresses : throw new SocketException((int)SocketError.NoData);
+            if (addresses.Length == 0)
+            {
+                throw new SocketException((int)SocketError.NoData);
+            }
+
+            _known[host] = addresses;
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {

@@ -67,9 +67,12 @@ public sealed class ReadBatchResult
             throw new InvalidOperationException($"Read {index} of the batch was of {(ofChildren ? "data" : "children")}.");
         }
 
-        return result.Error is ErrorCode.Ok or ErrorCode.NoNode
-            ? result
-            : throw new RequestRejectedException(result.Error, result.Part.Path);
+        if (result.Error is not (ErrorCode.Ok or ErrorCode.NoNode))
+        {
+            throw new RequestRejectedException(result.Error, result.Part.Path);
+        }
+
+        return result;
     }
 }
 

@@ -44,7 +44,12 @@ public static class ReadOperations
         }
 
         Task<ReadBatchResult> last = SendAsync(first, batch.Count);
-        return requests.Count == 0 ? last : ReadBatchResult.JoinAsync([.. requests, last]);
+        if (requests.Count == 0)
+        {
+            return last;
+        }
+
+        return ReadBatchResult.JoinAsync([.. requests, last]);
 
         Task<ReadBatchResult> SendAsync(int start, int end) =>
             client.Send<MultiReadMessage, ReadBatchResult>(

@@ -119,9 +119,13 @@ public static class ServerProbes
         }
 
         // A connection that broke by chance looks like a rejection, and the search then ends just below that size. So try it again.
-        return await AcceptsAsync(client, server, rejected, cancellationToken).ConfigureAwait(false)
-            ? throw new IOException($"The connection to {server.EndPoint} was lost during the test.")
-            : accepted;
+        bool isAcceptedNow = await AcceptsAsync(client, server, rejected, cancellationToken).ConfigureAwait(false);
+        if (isAcceptedNow)
+        {
+            throw new IOException($"The connection to {server.EndPoint} was lost during the test.");
+        }
+
+        return accepted;
     }
 
     private static async Task<bool> AcceptsAsync(
@@ -131,8 +135,8 @@ public static class ServerProbes
         CancellationToken cancellationToken
     )
     {
-        return await AskAsync(client, server, SendAsync, cancellationToken).ConfigureAwait(false)
-            ?? throw new IOException($"The server at {server.EndPoint} did not respond to the test.");
+        bool? isAccepted = await AskAsync(client, server, SendAsync, cancellationToken).ConfigureAwait(false);
+        return isAccepted ?? throw new IOException($"The server at {server.EndPoint} did not respond to the test.");
 
         async Task<bool> SendAsync(ZooKeeperClient probe, CancellationToken token)
         {
@@ -156,7 +160,8 @@ public static class ServerProbes
         CancellationToken cancellationToken
     )
     {
-        return await AskAsync(client, server, CheckAsync, cancellationToken).ConfigureAwait(false) switch
+        ErrorCode? result = await AskAsync(client, server, CheckAsync, cancellationToken).ConfigureAwait(false);
+        return result switch
         {
             ErrorCode.Ok => Membership.Member,
             ErrorCode.NoNode => Membership.Foreign,
@@ -200,7 +205,12 @@ public static class ServerProbes
                     status = await status.Next.WaitAsync(either.Token).ConfigureAwait(false);
                 }
 
-                return status.State == SessionState.Connected ? await ask(probe, either.Token).ConfigureAwait(false) : null;
+                if (status.State != SessionState.Connected)
+                {
+                    return null;
+                }
+
+                return await ask(probe, either.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
             {

@@ -51,7 +51,13 @@ internal sealed class TlsMaterial : IDisposable
     /// <summary>The intermediate certificates to send with the client certificate.</summary>
     internal X509Certificate2Collection Intermediates { get; } = [];
 
-    public void Dispose() => _read.ForEach(certificate => certificate.Dispose());
+    public void Dispose()
+    {
+        foreach (X509Certificate2 certificate in _read)
+        {
+            certificate.Dispose();
+        }
+    }
 
     private X509Certificate2[] ReadAll(string file)
     {
@@ -59,7 +65,12 @@ internal sealed class TlsMaterial : IDisposable
         Reading(file, path =>
         {
             found.ImportFromPemFile(path);
-            return found.Count > 0 ? found : throw new CryptographicException("there is no certificate in it.");
+            if (found.Count == 0)
+            {
+                throw new CryptographicException("there is no certificate in it.");
+            }
+
+            return found;
         });
         _read.AddRange(found);
         return [.. found];

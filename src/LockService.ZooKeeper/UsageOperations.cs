@@ -65,9 +65,12 @@ public static class UsageOperations
         TransactionResult result = await client
             .Send<MultiMessage, TransactionResult>(new MultiMessage(s_none, both.PartsWith(client.NewNodeAcl)), quota, cancellationToken)
             .ConfigureAwait(false);
-        return result.Committed || result.Error == ErrorCode.NodeExists
-            ? $"{quota}/{Sums}"
-            : throw new RequestRejectedException(result.Error, quota);
+        if (!result.Committed && result.Error != ErrorCode.NodeExists)
+        {
+            throw new RequestRejectedException(result.Error, quota);
+        }
+
+        return $"{quota}/{Sums}";
     }
 
     /// <summary>Reads a subtree's usage statistics from the connected server.</summary>

@@ -314,8 +314,13 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     /// spend time encoding it first.
     /// </summary>
     internal Task<TReply> Send<TMessage, TReply>(TMessage message, string? path, CancellationToken cancellationToken, long dataLength = 0)
-        where TMessage : struct, IMessage<TReply> =>
-        dataLength > Options.MaxRequestBytes
-            ? Task.FromException<TReply>(new RequestTooLargeException(dataLength, Options.MaxRequestBytes))
-            : _session.Send(new PendingRequest<TMessage, TReply>(message, path), cancellationToken);
+        where TMessage : struct, IMessage<TReply>
+    {
+        if (dataLength > Options.MaxRequestBytes)
+        {
+            return Task.FromException<TReply>(new RequestTooLargeException(dataLength, Options.MaxRequestBytes));
+        }
+
+        return _session.Send(new PendingRequest<TMessage, TReply>(message, path), cancellationToken);
+    }
 }

@@ -7,10 +7,15 @@ namespace LockService.ZooKeeper.Protocol;
 internal readonly struct Chroot(string prefix)
 {
     /// <summary>Converts a client path to a server path. "/" maps to the chroot znode.</summary>
-    internal string Apply(string path) =>
-        prefix.Length == 0 ? path
-        : path == "/" ? prefix
-        : prefix + path;
+    internal string Apply(string path)
+    {
+        if (prefix.Length == 0)
+        {
+            return path;
+        }
+
+        return path == "/" ? prefix : prefix + path;
+    }
 
     /// <summary>
     /// Like <see cref="Apply"/>, but for a partial path: a search prefix, or a sequential znode's path before its number is appended. The
@@ -20,9 +25,18 @@ internal readonly struct Chroot(string prefix)
     internal string ApplyToPrefix(string path) => prefix + path;
 
     /// <summary>Converts a server path to a client path. A path outside the chroot is returned unchanged.</summary>
-    internal string Strip(string serverPath) =>
-        prefix.Length == 0 || !serverPath.StartsWith(prefix, StringComparison.Ordinal) ? serverPath
-        : serverPath.Length == prefix.Length ? "/"
-        : serverPath[prefix.Length] == '/' ? serverPath[prefix.Length..]
-        : serverPath;
+    internal string Strip(string serverPath)
+    {
+        if (prefix.Length == 0 || !serverPath.StartsWith(prefix, StringComparison.Ordinal))
+        {
+            return serverPath;
+        }
+
+        if (serverPath.Length == prefix.Length)
+        {
+            return "/";
+        }
+
+        return serverPath[prefix.Length] == '/' ? serverPath[prefix.Length..] : serverPath;
+    }
 }

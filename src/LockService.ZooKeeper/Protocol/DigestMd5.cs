@@ -106,7 +106,11 @@ internal sealed class DigestMd5
                 }
                 else
                 {
-                    at += quoted && text[at] == '\\' && at + 1 < text.Length ? 1 : 0;
+                    if (quoted && text[at] == '\\' && at + 1 < text.Length)
+                    {
+                        at++;
+                    }
+
                     value.Append(text[at]);
                 }
             }

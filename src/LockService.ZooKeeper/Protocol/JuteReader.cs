@@ -39,9 +39,17 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     internal byte[]? ReadNullableBuffer()
     {
         int length = ReadInt();
-        return length == -1 ? null
-            : length <= 0 ? CheckNull(length)
-            : Take(length).ToArray();
+        if (length == -1)
+        {
+            return null;
+        }
+
+        if (length <= 0)
+        {
+            return CheckNull(length);
+        }
+
+        return Take(length).ToArray();
     }
 
     /// <summary>Consumes <paramref name="expected"/> and returns true if the input continues with those bytes.</summary>
@@ -73,8 +81,15 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     }
 
     /// <summary>Reads the path of a request, and throws if it is null.</summary>
-    internal string ReadPath() =>
-        _rest.StartsWith<byte>([0xff, 0xff, 0xff, 0xff]) ? throw new ProtocolException("null instead of a path") : ReadString();
+    internal string ReadPath()
+    {
+        if (_rest.StartsWith<byte>([0xff, 0xff, 0xff, 0xff]))
+        {
+            throw new ProtocolException("null instead of a path");
+        }
+
+        return ReadString();
+    }
 
     internal string[] ReadStrings()
     {
@@ -105,10 +120,22 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     internal int ReadCount(int smallestItem)
     {
         int count = ReadInt();
-        return count is 0 or -1 || (isLenient && count < 0) ? 0
-            : count < 0 ? throw new ProtocolException($"a negative length ({count})")
-            : count <= _rest.Length / smallestItem ? count
-            : throw new ProtocolException($"a vector of {count} items in {_rest.Length} bytes");
+        if (count is 0 or -1 || (isLenient && count < 0))
+        {
+            return 0;
+        }
+
+        if (count < 0)
+        {
+            throw new ProtocolException($"a negative length ({count})");
+        }
+
+        if (count > _rest.Length / smallestItem)
+        {
+            throw new ProtocolException($"a vector of {count} items in {_rest.Length} bytes");
+        }
+
+        return count;
     }
 
     internal Stat ReadStat()

@@ -101,8 +101,11 @@ internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : 
     private static TransactionResult Rejected(ErrorCode?[] codes)
     {
         int culprit = Array.FindIndex(codes, code => code is not null and not ErrorCode.Ok and not ErrorCode.RuntimeInconsistency);
-        return culprit >= 0 && Array.TrueForAll(codes, code => code is not null)
-            ? new TransactionResult([], codes[culprit]!.Value, culprit)
-            : throw new ProtocolException("a transaction result that is neither a commit nor a rejection");
+        if (culprit < 0 || Array.Exists(codes, code => code is null))
+        {
+            throw new ProtocolException("a transaction result that is neither a commit nor a rejection");
+        }
+
+        return new TransactionResult([], codes[culprit]!.Value, culprit);
     }
 }

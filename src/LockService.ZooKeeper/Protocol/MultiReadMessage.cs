@@ -45,9 +45,12 @@ internal readonly struct MultiReadMessage(Chroot chroot, ReadPart[] parts) : IMe
             };
         }
 
-        return count == parts.Length
-            ? new ReadBatchResult(results)
-            : throw new ProtocolException($"{count} results for a batch of {parts.Length}");
+        if (count != parts.Length)
+        {
+            throw new ProtocolException($"{count} results for a batch of {parts.Length}");
+        }
+
+        return new ReadBatchResult(results);
     }
 
     private static ErrorCode Rejection(ErrorCode error) =>

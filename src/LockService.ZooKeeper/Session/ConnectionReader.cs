@@ -80,7 +80,8 @@ internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable wa
             ErrorCode.SessionExpired => SessionEnd.Expired,
             // This server will reject every further request on this connection, so drop it and reconnect.
             ErrorCode.SessionMoved => throw new ProtocolException("that the session has moved to another server"),
-            _ => request.Op == OpCode.CloseSession ? SessionEnd.Closed : null,
+            _ when request.Op == OpCode.CloseSession => SessionEnd.Closed,
+            _ => null,
         };
     }
 

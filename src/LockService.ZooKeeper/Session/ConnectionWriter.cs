@@ -109,7 +109,13 @@ internal sealed class ConnectionWriter : IDisposable
         {
             try
             {
-                return !_stopped && Send() == TimeSpan.Zero && !_queue.HasWork;
+                if (_stopped)
+                {
+                    return false;
+                }
+
+                bool hasSent = Send() == TimeSpan.Zero;
+                return hasSent && !_queue.HasWork;
             }
             catch (IOException e)
             {

@@ -34,7 +34,12 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
 
         if (response.TimeoutMs <= 0 || response.SessionId == 0)
         {
-            return identity.Id != 0 ? null : throw new ProtocolException("a rejection of the new session");
+            if (identity.Id == 0)
+            {
+                throw new ProtocolException("a rejection of the new session");
+            }
+
+            return null;
         }
 
         // If the server returns a different session id, our session no longer exists. Treat that as an expiry.
@@ -147,7 +152,12 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
             }
 
             AuthenticationRefusedException.ThrowIf(error, credential);
-            return error == ErrorCode.Ok ? reader : throw new ProtocolException($"the error {error} when {credential} was presented");
+            if (error != ErrorCode.Ok)
+            {
+                throw new ProtocolException($"the error {error} when {credential} was presented");
+            }
+
+            return reader;
         }
         catch (Exception e)
             when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })

@@ -36,7 +36,12 @@ internal sealed class PersistentWatchTable
     {
         lock (_gate)
         {
-            if (!_wanted.TryGetValue(serverPath, out List<PersistentWatch>? watches) || !watches.Remove(watch))
+            if (!_wanted.TryGetValue(serverPath, out List<PersistentWatch>? watches))
+            {
+                return false;
+            }
+
+            if (!watches.Remove(watch))
             {
                 return false;
             }

@@ -121,7 +121,11 @@ internal sealed class RequestQueue
                 PendingRequest[] wanted = [.. _queued.Where(request => !request.IsAbandoned)];
                 _abandoned = 0;
                 _queued.Clear();
-                Array.ForEach(wanted, _queued.Enqueue);
+                foreach (PendingRequest request in wanted)
+                {
+                    _queued.Enqueue(request);
+                }
+
                 Volatile.Write(ref _queuedCount, _queued.Count);
             }
         }
@@ -153,12 +157,13 @@ internal sealed class RequestQueue
     internal bool TakeBatch(JuteWriter writer, int batchBytes, int maxRequestBytes)
     {
         long now = _clock.GetTimestamp();
-        while (
-            writer.Length < batchBytes
-            && Volatile.Read(ref _inFlightCount) + _encoded.Count < _maxInFlight
-            && TryClaim(out PendingRequest? request)
-        )
+        while (writer.Length < batchBytes && Volatile.Read(ref _inFlightCount) + _encoded.Count < _maxInFlight)
         {
+            if (!TryClaim(out PendingRequest? request))
+            {
+                break;
+            }
+
             if (request.TryStartSending())
             {
                 Encode(request, writer, now, maxRequestBytes);
@@ -249,7 +254,10 @@ internal sealed class RequestQueue
             Volatile.Write(ref _inFlightCount, 0);
         }
 
-        lost.ForEach(request => request.Fail(new ConnectionLossException(reason, cause)));
+        foreach (PendingRequest request in lost)
+        {
+            request.Fail(new ConnectionLossException(reason, cause));
+        }
     }
 
     /// <summary>Fails all unsent requests and rejects future ones. Called by the session thread after the writer has stopped.</summary>
@@ -265,7 +273,10 @@ internal sealed class RequestQueue
             Volatile.Write(ref _queuedCount, 0);
         }
 
-        Array.ForEach(waiting, request => request.Fail(new SessionEndedException(end, reason)));
+        foreach (PendingRequest request in waiting)
+        {
+            request.Fail(new SessionEndedException(end, reason));
+        }
     }
 
     private bool TryClaim([NotNullWhen(true)] out PendingRequest? request)

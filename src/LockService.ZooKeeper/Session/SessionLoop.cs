@@ -102,9 +102,13 @@ internal sealed partial class SessionLoop : ClientSession
 
     internal override async ValueTask CloseAsync()
     {
-        if (Status.State == SessionState.Connected && !Stopped && await AskToCloseAsync().ConfigureAwait(false) is { } doubt)
+        if (Status.State == SessionState.Connected && !Stopped)
         {
-            Log.CloseUnconfirmed(_logger, Identity.Id, doubt);
+            string? doubt = await AskToCloseAsync().ConfigureAwait(false);
+            if (doubt is not null)
+            {
+                Log.CloseUnconfirmed(_logger, Identity.Id, doubt);
+            }
         }
 
         lock (_pause)
@@ -215,9 +219,13 @@ internal sealed partial class SessionLoop : ClientSession
         {
             _refusals.Reset();
         }
-        else if (Identity.Id != 0 && _refusals.Add(Identity.Timeout))
+        else if (Identity.Id != 0)
         {
-            Log.RefusedByAll(_logger, Identity.Id, _reader.LastZxid, Identity.Timeout.TotalSeconds);
+            bool isRefusedByAll = _refusals.Add(Identity.Timeout);
+            if (isRefusedByAll)
+            {
+                Log.RefusedByAll(_logger, Identity.Id, _reader.LastZxid, Identity.Timeout.TotalSeconds);
+            }
         }
     }
 

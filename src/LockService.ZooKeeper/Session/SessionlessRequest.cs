@@ -24,9 +24,7 @@ internal static class SessionlessRequest
             NetworkStream plain = connection.GetStream();
             // The TLS handshake blocks, and only closing the connection interrupts it.
             using CancellationTokenRegistration abort = cancellationToken.Register(connection.Dispose);
-            using Stream stream = tls is null
-                ? plain
-                : await Task.Run(() => TlsChannel.Open(plain, tls, server.Host), cancellationToken).ConfigureAwait(false);
+            using Stream stream = await SecureAsync(plain, server, tls, cancellationToken).ConfigureAwait(false);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellationToken).ConfigureAwait(false);
             byte[] answer = new byte[MaxBytes];
             return Encoding.UTF8.GetString(
@@ -39,5 +37,15 @@ internal static class SessionlessRequest
         {
             throw new IOException(cancellationToken.IsCancellationRequested ? "No response in time" : e.Message, e);
         }
+    }
+
+    private static Task<Stream> SecureAsync(NetworkStream plain, ServerName server, TlsOptions? tls, CancellationToken cancellationToken)
+    {
+        if (tls is null)
+        {
+            return Task.FromResult<Stream>(plain);
+        }
+
+        return Task.Run<Stream>(() => TlsChannel.Open(plain, tls, server.Host), cancellationToken);
     }
 }

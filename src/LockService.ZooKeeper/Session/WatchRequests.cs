@@ -95,9 +95,13 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
     private Task RemoveAsync(PersistentWatch watch, CancellationToken cancellationToken)
     {
         string serverPath = chroot.Apply(watch.Path);
-        return Table.Persistent.Remove(serverPath, watch)
-            ? ReleaseAsync(serverPath, mayBeOnServer: true, cancellationToken)
-            : Task.CompletedTask;
+        bool wasRemoved = Table.Persistent.Remove(serverPath, watch);
+        if (!wasRemoved)
+        {
+            return Task.CompletedTask;
+        }
+
+        return ReleaseAsync(serverPath, mayBeOnServer: true, cancellationToken);
     }
 
     private void Retain(string serverPath)

@@ -48,7 +48,13 @@ internal sealed class WatchTable
         {
             foreach (WatchKind kind in s_all)
             {
-                if (_watches.TryGetValue((kind, serverPath), out List<Watch>? watches) && watches.Remove(watch) && watches.Count == 0)
+                if (!_watches.TryGetValue((kind, serverPath), out List<Watch>? watches))
+                {
+                    continue;
+                }
+
+                bool wasRemoved = watches.Remove(watch);
+                if (wasRemoved && watches.Count == 0)
                 {
                     _watches.Remove((kind, serverPath));
                 }
@@ -139,8 +145,15 @@ internal sealed class WatchTable
             _watches.Clear();
         }
 
-        Array.ForEach(all, watches => watches.ForEach(watch => watch.Complete(WatchEventType.SessionEnded)));
-        Array.ForEach(Persistent.All(), watch => watch.End());
+        foreach (Watch watch in all.SelectMany(watches => watches))
+        {
+            watch.Complete(WatchEventType.SessionEnded);
+        }
+
+        foreach (PersistentWatch watch in Persistent.All())
+        {
+            watch.End();
+        }
     }
 
     private static WatchKind[] Matching(WatchEventType type) =>
@@ -160,6 +173,14 @@ internal sealed class WatchTable
             _watches.Remove((kind, serverPath), out fired);
         }
 
-        fired?.ForEach(watch => watch.Complete(type, isSpurious));
+        if (fired is null)
+        {
+            return;
+        }
+
+        foreach (Watch watch in fired)
+        {
+            watch.Complete(type, isSpurious);
+        }
     }
 }

@@ -78,7 +78,14 @@ internal sealed class FrameConnection : IDisposable
         long start = _clock.GetTimestamp();
         Connect(_socket!, connecting);
         _transport = new SocketStream(_socket!, _clock, opening - _clock.GetElapsedTime(start));
-        _stream = tls is null ? _transport : TlsChannel.Open(_transport, tls, _server.Host);
+        if (tls is null)
+        {
+            _stream = _transport;
+        }
+        else
+        {
+            _stream = TlsChannel.Open(_transport, tls, _server.Host);
+        }
     }
 
     /// <summary>Sets how long each later read or write may block before it fails with <see cref="SocketError.TimedOut"/>.</summary>
@@ -242,10 +249,15 @@ internal sealed class FrameConnection : IDisposable
     }
 
     /// <summary>Extracts the socket error that the TLS stream wrapped. Any other error on a socket connection is a TLS failure.</summary>
-    private Exception Unwrapped(IOException e) =>
-        _socket is null ? e
-        : e.InnerException is SocketException inner ? inner
-        : new TlsRefusedException(_server.Host, e);
+    private Exception Unwrapped(IOException e)
+    {
+        if (_socket is null)
+        {
+            return e;
+        }
+
+        return e.InnerException is SocketException inner ? inner : new TlsRefusedException(_server.Host, e);
+    }
 
     private void Fill(int wanted)
     {
@@ -268,7 +280,12 @@ internal sealed class FrameConnection : IDisposable
         while (_end - _start < wanted)
         {
             int received = Receive(_buffer.AsSpan(_end));
-            _end += received > 0 ? received : throw new EndOfStreamException("The server closed the connection.");
+            if (received <= 0)
+            {
+                throw new EndOfStreamException("The server closed the connection.");
+            }
+
+            _end += received;
         }
     }
 

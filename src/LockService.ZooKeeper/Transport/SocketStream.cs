@@ -40,7 +40,12 @@ internal sealed class SocketStream(Socket socket, TimeProvider clock, TimeSpan o
         if (_opening is { } limit)
         {
             TimeSpan left = limit - clock.GetElapsedTime(_start);
-            SetTimeouts(left > TimeSpan.Zero ? left : throw new SocketException((int)SocketError.TimedOut));
+            if (left <= TimeSpan.Zero)
+            {
+                throw new SocketException((int)SocketError.TimedOut);
+            }
+
+            SetTimeouts(left);
         }
     }
 
