@@ -135,14 +135,13 @@ internal sealed class ServerCore : IDisposable
             error = ErrorCode.MarshallingError;
         }
 
-        Reply(
-            caller,
-            xid,
-            op is OpCode.Auth or OpCode.Sasl ? 0
-                : error == ErrorCode.Unimplemented ? -1
-                : _zxid,
-            error
-        );
+        long replyZxid = (op, error) switch
+        {
+            (OpCode.Auth or OpCode.Sasl, _) => 0,
+            (_, ErrorCode.Unimplemented) => -1,
+            _ => _zxid,
+        };
+        Reply(caller, xid, replyZxid, error);
         if (error is ErrorCode.Unimplemented or ErrorCode.AuthFailed || op == OpCode.CloseSession)
         {
             caller.CloseAfterFlush();
@@ -278,12 +277,13 @@ internal sealed class ServerCore : IDisposable
                 _body.Clear();
                 for (int part = 0; part < _operations.Count; part++)
                 {
-                    MultiHeader.WriteError(
-                        _body,
-                        part < i ? ErrorCode.Ok
-                            : part == i ? error
-                            : ErrorCode.RuntimeInconsistency
-                    );
+                    ErrorCode partError = part.CompareTo(i) switch
+                    {
+                        < 0 => ErrorCode.Ok,
+                        0 => error,
+                        _ => ErrorCode.RuntimeInconsistency,
+                    };
+                    MultiHeader.WriteError(_body, partError);
                 }
 
                 break;
@@ -349,7 +349,17 @@ internal sealed class ServerCore : IDisposable
             return;
         }
 
-        ServerSession? session = id == 0 ? _sessions.Open(++_zxid, timeoutMs, caller.IsLocal) : _sessions.Resume(id, password, timeoutMs);
+        ServerSession? session;
+        if (id == 0)
+        {
+            _zxid++;
+            session = _sessions.Open(_zxid, timeoutMs, caller.IsLocal);
+        }
+        else
+        {
+            session = _sessions.Resume(id, password, timeoutMs);
+        }
+
         if (session is not null)
         {
             session.Connection?.CloseAfterFlush();

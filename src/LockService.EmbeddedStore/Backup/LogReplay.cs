@@ -144,7 +144,11 @@ internal sealed class LogReplay(ServerState state)
                 state.Sessions[header.Session] = TimeSpan.FromMilliseconds(reader.ReadInt());
                 break;
             case OpCode.CloseSession:
-                Array.ForEach([.. state.Tree.EphemeralsOf(header.Session)], node => Delete(node, header.Zxid));
+                foreach (TreeNode ephemeral in state.Tree.EphemeralsOf(header.Session).ToArray())
+                {
+                    Delete(ephemeral, header.Zxid);
+                }
+
                 state.Sessions.Remove(header.Session);
 
                 // CloseSessionTxn, since ZooKeeper 3.6: the paths of the deleted znodes. Skip them to reach the digest.
@@ -187,13 +191,30 @@ internal sealed class LogReplay(ServerState state)
         string path = reader.ReadString();
         byte[]? data = reader.ReadNullableBuffer();
         IReadOnlyList<Acl> acl = WriteRequest.ReadAcl(ref reader);
-        bool isEphemeral = op is OpCode.Create or OpCode.Create2 && reader.ReadBool();
+        bool isEphemeral = false;
+        if (op is OpCode.Create or OpCode.Create2)
+        {
+            isEphemeral = reader.ReadBool();
+        }
+
         int creations = reader.ReadInt();
-        (NodeKind kind, long owner) =
-            op == OpCode.CreateContainer ? (NodeKind.Container, 0)
-            : op == OpCode.CreateTtl ? (NodeKind.Ttl, reader.ReadLong())
-            : isEphemeral ? (NodeKind.Ephemeral, header.Session)
-            : (NodeKind.Persistent, 0);
+        NodeKind kind = NodeKind.Persistent;
+        long owner = 0;
+        if (op == OpCode.CreateContainer)
+        {
+            kind = NodeKind.Container;
+        }
+        else if (op == OpCode.CreateTtl)
+        {
+            kind = NodeKind.Ttl;
+            owner = reader.ReadLong();
+        }
+        else if (isEphemeral)
+        {
+            kind = NodeKind.Ephemeral;
+            owner = header.Session;
+        }
+
         if (state.Tree.Find(path.AsSpan(0, path.LastIndexOf('/'))) is not { } parent)
         {
             // The parent is missing because a later transaction deleted it while ZooKeeper was still writing the snapshot. This znode must

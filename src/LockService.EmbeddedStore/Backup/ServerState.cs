@@ -35,7 +35,11 @@ internal sealed class ServerState
         {
             if (rewrite(node.Data ?? []) is not { } data)
             {
-                node.Children.ToList().ForEach(pending.Push);
+                foreach (TreeNode child in node.Children)
+                {
+                    pending.Push(child);
+                }
+
                 continue;
             }
 

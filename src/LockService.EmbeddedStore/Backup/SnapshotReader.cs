@@ -65,10 +65,17 @@ internal sealed class SnapshotReader(FileStream file)
     private TreeNode ReadNode(string path, DataTree tree)
     {
         int slash = path.LastIndexOf('/');
-        TreeNode? parent =
-            path.Length == 0 ? null
-            : slash < 0 ? throw Damaged("is damaged: it contains a znode with an invalid path")
-            : tree.Find(path.AsSpan(0, slash)) ?? throw Damaged($"is damaged: it contains {path} but not its parent");
+        TreeNode? parent = null;
+        if (path.Length > 0)
+        {
+            if (slash < 0)
+            {
+                throw Damaged("is damaged: it contains a znode with an invalid path");
+            }
+
+            parent = tree.Find(path.AsSpan(0, slash)) ?? throw Damaged($"is damaged: it contains {path} but not its parent");
+        }
+
         int length = ReadInt();
         byte[]? data = length < 0 ? null : Take(length).ToArray();
         var rest = new JuteReader(Take((7 * sizeof(long)) + (3 * sizeof(int))));
@@ -112,9 +119,12 @@ internal sealed class SnapshotReader(FileStream file)
     private int ReadCount(int smallestItem)
     {
         int count = ReadInt();
-        return count >= 0 && count <= file.Length / smallestItem
-            ? count
-            : throw Damaged($"is damaged: it contains an invalid list length, {count}");
+        if (count < 0 || count > file.Length / smallestItem)
+        {
+            throw Damaged($"is damaged: it contains an invalid list length, {count}");
+        }
+
+        return count;
     }
 
     private string ReadString() => Encoding.UTF8.GetString(Take(ReadInt()));

@@ -112,11 +112,19 @@ internal static class ZooKeeperFiles
     private static string[] FilesIn(string source)
     {
         string version = Path.Combine(source, Version);
-        return File.Exists(source) ? [source]
-            : Directory.Exists(version) ? Directory.GetFiles(version)
-            : throw new InvalidDataException(
-                $"{source} is not the service's data directory, a ZooKeeper data directory (with a subdirectory {Version}), or a snapshot."
-            );
+        if (File.Exists(source))
+        {
+            return [source];
+        }
+
+        if (Directory.Exists(version))
+        {
+            return Directory.GetFiles(version);
+        }
+
+        throw new InvalidDataException(
+            $"{source} is not the service's data directory, a ZooKeeper data directory (with a subdirectory {Version}), or a snapshot."
+        );
     }
 
     private static string[] WithPrefix(string[] files, string prefix) =>
@@ -125,15 +133,14 @@ internal static class ZooKeeperFiles
     private static long ZxidOf(string file)
     {
         string name = Path.GetFileName(file);
-        return long.TryParse(
-            name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1),
-            NumberStyles.HexNumber,
-            CultureInfo.InvariantCulture,
-            out long zxid
-        )
-            ? zxid
-            : throw new InvalidDataException(
+        ReadOnlySpan<char> digits = name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1);
+        if (!long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long zxid))
+        {
+            throw new InvalidDataException(
                 $"{file} is compressed or is not a ZooKeeper file. If it is compressed, restart the server without zookeeper.snapshot.compression.method."
             );
+        }
+
+        return zxid;
     }
 }

@@ -99,7 +99,12 @@ internal sealed class SocketConnection : ClientConnection
             while (count < sizeof(int))
             {
                 int received = _socket.Receive(buffer[count..]);
-                count += received > 0 ? received : throw new SocketException((int)SocketError.Shutdown);
+                if (received <= 0)
+                {
+                    throw new SocketException((int)SocketError.Shutdown);
+                }
+
+                count += received;
             }
 
             if (_command(Encoding.ASCII.GetString(buffer[..sizeof(int)])) is { } response)

@@ -145,8 +145,11 @@ internal sealed class ReadHandler(DataTree tree, WatchRegistry watches)
     private ErrorCode Find(string path, Permissions wanted, ClientConnection caller, out TreeNode? node)
     {
         node = tree.Find(path);
-        return node is null ? ErrorCode.NoNode
-            : AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.Ok
-            : ErrorCode.NoAuth;
+        if (node is null)
+        {
+            return ErrorCode.NoNode;
+        }
+
+        return AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.Ok : ErrorCode.NoAuth;
     }
 }

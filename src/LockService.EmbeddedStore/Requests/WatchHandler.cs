@@ -44,9 +44,14 @@ internal sealed class WatchHandler(DataTree tree, WatchRegistry watches)
             return ErrorCode.MarshallingError;
         }
 
-        bool found = remove
-            ? watches.Data.Remove(path, caller, wanted.data) | watches.Children.Remove(path, caller, wanted.children)
-            : watches.Data.Has(path, caller, wanted.data) || watches.Children.Has(path, caller, wanted.children);
+        if (remove)
+        {
+            bool removedData = watches.Data.Remove(path, caller, wanted.data);
+            bool removedChildren = watches.Children.Remove(path, caller, wanted.children);
+            return removedData || removedChildren ? ErrorCode.Ok : ErrorCode.NoWatcher;
+        }
+
+        bool found = watches.Data.Has(path, caller, wanted.data) || watches.Children.Has(path, caller, wanted.children);
         return found ? ErrorCode.Ok : ErrorCode.NoWatcher;
     }
 

@@ -75,20 +75,33 @@ internal sealed class WriteHandler(DataTree tree, SpaceQuota quota)
         }
 
         string path = NodePath.IsSequential(mode) ? request.Path + SequenceSuffix(parent.ChildrenCreated) : request.Path;
-        ErrorCode error =
-            !NodePath.IsValid(path) ? ErrorCode.BadArguments
-            : tree.Find(path) is not null ? ErrorCode.NodeExists
-            : parent.Kind == NodeKind.Ephemeral ? ErrorCode.NoChildrenForEphemerals
-            : !quota.Allows(TreeNode.BytesOf(path.Length, TreeNode.NameOf(path).Length, request.Data), caller.IsLocal)
-                ? ErrorCode.QuotaExceeded
-            : ErrorCode.Ok;
+        ErrorCode error = ErrorCode.Ok;
+        if (!NodePath.IsValid(path))
+        {
+            error = ErrorCode.BadArguments;
+        }
+        else if (tree.Find(path) is not null)
+        {
+            error = ErrorCode.NodeExists;
+        }
+        else if (parent.Kind == NodeKind.Ephemeral)
+        {
+            error = ErrorCode.NoChildrenForEphemerals;
+        }
+        else if (!quota.Allows(TreeNode.BytesOf(path.Length, TreeNode.NameOf(path).Length, request.Data), caller.IsLocal))
+        {
+            error = ErrorCode.QuotaExceeded;
+        }
+
         if (error == ErrorCode.Ok)
         {
-            NodeKind kind =
-                request.Op == OpCode.CreateContainer ? NodeKind.Container
-                : hasTtl ? NodeKind.Ttl
-                : mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential ? NodeKind.Ephemeral
-                : NodeKind.Persistent;
+            NodeKind kind = mode switch
+            {
+                _ when request.Op == OpCode.CreateContainer => NodeKind.Container,
+                _ when hasTtl => NodeKind.Ttl,
+                CreateMode.Ephemeral or CreateMode.EphemeralSequential => NodeKind.Ephemeral,
+                _ => NodeKind.Persistent,
+            };
             long owner = kind switch
             {
                 NodeKind.Ephemeral => caller.Session!.Id,
@@ -202,10 +215,17 @@ internal sealed class WriteHandler(DataTree tree, SpaceQuota quota)
         }
 
         node = tree.Find(request.Path);
-        return node is null ? ErrorCode.NoNode
-            : !AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.NoAuth
-            : request.Version != -1 && request.Version != node.Version ? ErrorCode.BadVersion
-            : ErrorCode.Ok;
+        if (node is null)
+        {
+            return ErrorCode.NoNode;
+        }
+
+        if (!AccessRules.Allows(node.Acl, wanted, caller.Identities))
+        {
+            return ErrorCode.NoAuth;
+        }
+
+        return request.Version != -1 && request.Version != node.Version ? ErrorCode.BadVersion : ErrorCode.Ok;
     }
 
     /// <summary>

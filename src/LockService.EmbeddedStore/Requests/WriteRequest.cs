@@ -67,9 +67,16 @@ internal readonly record struct WriteRequest(OpCode Op, string Path, byte[]? Dat
         }
 
         WriteRequest part = Read(op, ref reader);
-        return op is not (OpCode.Create or OpCode.Create2 or OpCode.CreateContainer) ? part
-            : (CreateMode)part.Flags is >= CreateMode.Persistent and <= CreateMode.EphemeralSequential ? part
-            : (CreateMode)part.Flags == CreateMode.Container ? part with { Op = OpCode.CreateContainer }
-            : throw new ProtocolException($"an operation of type {(int)op} with the flags {part.Flags}");
+        if (op is not (OpCode.Create or OpCode.Create2 or OpCode.CreateContainer))
+        {
+            return part;
+        }
+
+        return (CreateMode)part.Flags switch
+        {
+            >= CreateMode.Persistent and <= CreateMode.EphemeralSequential => part,
+            CreateMode.Container => part with { Op = OpCode.CreateContainer },
+            _ => throw new ProtocolException($"an operation of type {(int)op} with the flags {part.Flags}"),
+        };
     }
 }

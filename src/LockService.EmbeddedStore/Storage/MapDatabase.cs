@@ -223,7 +223,12 @@ internal sealed class MapDatabase : IDisposable
         }
         catch (SqliteException e)
         {
-            return e.SqliteErrorCode == SQLITE_FULL ? false : throw Translate(e);
+            if (e.SqliteErrorCode == SQLITE_FULL)
+            {
+                return false;
+            }
+
+            throw Translate(e);
         }
     }
 

@@ -32,7 +32,10 @@ internal static class PrivateFiles
             Directory.CreateDirectory(fullPath, OwnerOnlyDirectory);
         }
 
-        missing.ForEach(FlushParentDirectory);
+        foreach (string created in missing)
+        {
+            FlushParentDirectory(created);
+        }
     }
 
     /// <summary>Creates a new file for writing.</summary>

@@ -64,7 +64,12 @@ internal sealed class RecordTable(SqliteConnection connection)
         long highestExistingKey = _highestKey;
         foreach (long key in changes.Keys)
         {
-            long? oldChecksum = key <= highestExistingKey ? Run(select, key) : null;
+            long? oldChecksum = null;
+            if (key <= highestExistingKey)
+            {
+                oldChecksum = Run(select, key);
+            }
+
             tableChecksum = unchecked(tableChecksum - (oldChecksum ?? 0));
             if (!changes.IsDeleted(key))
             {
