@@ -54,7 +54,12 @@ internal sealed class BridgedAcquirer(
         IdempotencyRecord? record = request.Record;
         request = request.AsProvisional(options.SessionTimeout);
         AcquireResult result = await acquirer.AcquireAsync(request, cancellationToken);
-        return result is AcquireResult.Granted(var grant) ? await ContendAsync(request, grant, record, cancellationToken) : result;
+        if (result is not AcquireResult.Granted(var grant))
+        {
+            return result;
+        }
+
+        return await ContendAsync(request, grant, record, cancellationToken);
     }
 
     /// <summary>Waits until the granted lease is also first in the bridged lock. Releases the lease on a timeout or failure.</summary>
@@ -87,7 +92,12 @@ internal sealed class BridgedAcquirer(
                 {
                     // If the idempotency record already exists, a duplicate of this request has succeeded. The caller then replays that
                     // record instead of returning this result.
-                    return record is { Collided: true } ? new AcquireResult.Ended() : throw BridgedGrants.Lost();
+                    if (record is { Collided: true })
+                    {
+                        return new AcquireResult.Ended();
+                    }
+
+                    throw BridgedGrants.Lost();
                 }
 
                 grant = renewed;

@@ -62,9 +62,14 @@ internal sealed class BridgedLock(
                 .CreateListed(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"))
                 .Create($"{_path}/{contender}", Encoding.UTF8.GetBytes(owner), CreateMode.PersistentSequential);
             CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
-            if (result.Committed || result is { Error: ErrorCode.NoNode, FailedIndex: 0 })
+            if (result.Committed)
             {
-                return result.Committed && await RecreateAsync(contender, owner, deadline);
+                return await RecreateAsync(contender, owner, deadline);
+            }
+
+            if (result is { Error: ErrorCode.NoNode, FailedIndex: 0 })
+            {
+                return false;
             }
 
             if (result.Error != ErrorCode.NoNode)
@@ -85,11 +90,14 @@ internal sealed class BridgedLock(
         Contender[] all = await ListAsync(CancellationToken.None);
         Contender own = Array.Find(all, other => other.Name.StartsWith(contender, StringComparison.Ordinal))
             ?? throw new StoreUnavailableException("The request lost its queue position: its znode in the Curator or kazoo lock is gone.");
-        return Array.Exists(all, other => other.IsNearOverflow)
-            ? throw new StoreUnavailableException(
+        if (Array.Exists(all, other => other.IsNearOverflow))
+        {
+            throw new StoreUnavailableException(
                 $"ZooKeeper is running out of sequence numbers in {_path}. Delete that znode to reset them."
-            )
-            : Array.FindLast(all, own.IsBlockedBy);
+            );
+        }
+
+        return Array.FindLast(all, own.IsBlockedBy);
     }
 
     /// <summary>Waits until a contender is deleted or the timeout elapses.</summary>

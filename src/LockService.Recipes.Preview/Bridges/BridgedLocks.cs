@@ -38,8 +38,13 @@ internal sealed class BridgedLocks(
         CancellationToken cancellationToken
     )
     {
+        if (Find(resource) is not { } bridged)
+        {
+            return Task.FromResult(state);
+        }
+
         IEnumerable<string> leases = document.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node);
-        return Find(resource)?.DescribeAsync(state, leases, cancellationToken) ?? Task.FromResult(state);
+        return bridged.DescribeAsync(state, leases, cancellationToken);
     }
 
     private static bool Covers(BridgeOptions bridge, string name) =>

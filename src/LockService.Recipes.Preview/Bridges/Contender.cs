@@ -44,7 +44,8 @@ internal sealed record Contender(string Name, LockMode Mode, int Sequence)
         {
             BridgedRecipe.Kazoo => "__lock__",
             BridgedRecipe.InterProcessMutex => "lock-",
-            _ => mode == LockMode.Shared ? SharedTag : "__WRIT__",
+            _ when mode == LockMode.Shared => SharedTag,
+            _ => "__WRIT__",
         };
 
     /// <summary>Parses a znode name; null if it does not end in a ten-digit sequence number.</summary>

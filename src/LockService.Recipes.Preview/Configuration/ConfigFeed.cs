@@ -45,7 +45,8 @@ internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory
             // Subscribers drop events whose tag (zxid) is not newer than their snapshot. A deleted key normally leaves an empty znode for
             // a few minutes, which supplies the zxid of the removal. That znode is gone too, so use the maximum tag to make sure that
             // every subscriber gets the event.
-            if (_published.Remove(key, out (long Zxid, bool Exists) last) && last.Exists)
+            bool wasPublished = _published.Remove(key, out (long Zxid, bool Exists) last);
+            if (wasPublished && last.Exists)
             {
                 Log.Append(new ConfigEvent(ConfigEventType.Removed, key) { Tag = long.MaxValue });
             }

@@ -31,8 +31,11 @@ internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies 
     }
 
     /// <summary>Reads the body of a version; null if concurrent writes have deleted it.</summary>
-    internal async Task<ConfigValue?> ReadValueAsync(ConfigState state, StoredVersion version, CancellationToken cancellationToken) =>
-        await bodies.ReadAsync(version, cancellationToken) is { } body ? new ConfigValue(state, body) : null;
+    internal async Task<ConfigValue?> ReadValueAsync(ConfigState state, StoredVersion version, CancellationToken cancellationToken)
+    {
+        ReadOnlyMemory<byte>? body = await bodies.ReadAsync(version, cancellationToken);
+        return body is null ? null : new ConfigValue(state, body.Value);
+    }
 
     /// <summary>Lists a consistent snapshot of keys, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>

@@ -83,8 +83,13 @@ internal sealed class ConfigWatches(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
+            if (!limit.IsCancellationRequested)
+            {
+                throw new DrainingException();
+            }
+
             // A watch that stayed silent proves nothing, because this instance may be cut off from ZooKeeper. So read the key again.
-            return limit.IsCancellationRequested ? await keys.Documents.GetAsync(key, cancellationToken) : throw new DrainingException();
+            return await keys.Documents.GetAsync(key, cancellationToken);
         }
     }
 

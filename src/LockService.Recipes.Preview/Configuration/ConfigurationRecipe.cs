@@ -127,7 +127,12 @@ internal sealed class ConfigurationRecipe(
     {
         ArgumentNullException.ThrowIfNull(condition);
         ConfigParticipant part = keys.Enlist(key);
-        return condition.IsNone ? keys.Documents.RemovingUnreadableAsync(key, Remove, RemoveResult.Removed) : Remove();
+        if (condition.IsNone)
+        {
+            return keys.Documents.RemovingUnreadableAsync(key, Remove, RemoveResult.Removed);
+        }
+
+        return Remove();
 
         Task<RemoveResult> Remove() =>
             idempotency.RunAsync(

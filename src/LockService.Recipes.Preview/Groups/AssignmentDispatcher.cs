@@ -36,9 +36,15 @@ internal sealed class AssignmentDispatcher(
         idempotency.RunAsync(
             options.Key,
             async (record, deadline) =>
-                await TryRecordAsync(record, deadline)
-                    ? await LongPollAsync(lease, options, cancellationToken)
-                    : new AssignmentResult.Ended(),
+            {
+                bool wasRecorded = await TryRecordAsync(record, deadline);
+                if (!wasRecorded)
+                {
+                    return new AssignmentResult.Ended();
+                }
+
+                return await LongPollAsync(lease, options, cancellationToken);
+            },
             async (_, _) => (await LongPollAsync(lease, options, cancellationToken), true)
         );
 
@@ -73,7 +79,12 @@ internal sealed class AssignmentDispatcher(
     private async Task<AssignmentResult> AssignOnceAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken)
     {
         AssignmentWriter writer = WriterOf(lease.Resource);
-        MemberAssignment? caller = writer.FindCachedCaller(lease.Node) ?? await ReadCallerAsync(lease, cancellationToken);
+        MemberAssignment? caller = writer.FindCachedCaller(lease.Node);
+        if (caller is null)
+        {
+            caller = await ReadCallerAsync(lease, cancellationToken);
+        }
+
         if (caller is null)
         {
             return new AssignmentResult.Ended();
@@ -88,14 +99,18 @@ internal sealed class AssignmentDispatcher(
     /// <summary>Reads the name and weight of the member that holds a lease; null if the lease has ended.</summary>
     private async Task<MemberAssignment?> ReadCallerAsync(Lease lease, CancellationToken cancellationToken)
     {
-        return await groupReader.FindMemberAsync(lease, cancellationToken) is var (name, record)
-            ? new MemberAssignment
-            {
-                Member = name,
-                Lease = lease.Node,
-                Weight = record.Weight,
-            }
-            : null;
+        (string, MemberRecord)? member = await groupReader.FindMemberAsync(lease, cancellationToken);
+        if (member is not var (name, record))
+        {
+            return null;
+        }
+
+        return new MemberAssignment
+        {
+            Member = name,
+            Lease = lease.Node,
+            Weight = record.Weight,
+        };
     }
 
     private AssignmentWriter WriterOf(LeaseResource group)

@@ -111,7 +111,11 @@ internal sealed class AssignmentTransaction(
 
     private void Reject(Predicate<PendingAssignment> isRejected, AssignmentResult result)
     {
-        requests.FindAll(isRejected).ForEach(request => request.TrySetResult(result));
+        foreach (PendingAssignment request in requests.FindAll(isRejected))
+        {
+            request.TrySetResult(result);
+        }
+
         requests.RemoveAll(isRejected);
     }
 
@@ -125,13 +129,13 @@ internal sealed class AssignmentTransaction(
         CancellationToken cancellationToken
     )
     {
-        if (
-            candidate is not null
-            && await StoreReader.GetLatestStatAsync(client, group.Path, cancellationToken) is { } stat
-            && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid)
-        )
+        if (candidate is not null)
         {
-            return candidate;
+            Stat? latest = await StoreReader.GetLatestStatAsync(client, group.Path, cancellationToken);
+            if (latest is { } stat && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid))
+            {
+                return candidate;
+            }
         }
 
         GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
@@ -140,9 +144,12 @@ internal sealed class AssignmentTransaction(
             return AssignmentSnapshot.Missing;
         }
 
-        ReadOnlyMemory<byte> json = directory.Data.Span.StartsWith(GroupListing.Mark)
-            ? directory.Data[GroupListing.Mark.Length..]
-            : throw WrongKindException.UnreadableRecord("a group");
+        if (!directory.Data.Span.StartsWith(GroupListing.Mark))
+        {
+            throw WrongKindException.UnreadableRecord("a group");
+        }
+
+        ReadOnlyMemory<byte> json = directory.Data[GroupListing.Mark.Length..];
         return new AssignmentSnapshot(directory.Stat, listing.Children, PartitionAssignment.Parse(json.Span));
     }
 }

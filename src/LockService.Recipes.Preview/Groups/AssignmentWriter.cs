@@ -66,7 +66,10 @@ internal sealed class AssignmentWriter(
 
         AssignmentSnapshot snapshot = transaction.Snapshot;
         _cached = snapshot;
-        requests.ForEach(request => request.TrySetResult(ResultFor(request, snapshot)));
+        foreach (PendingAssignment request in requests)
+        {
+            request.TrySetResult(ResultFor(request, snapshot));
+        }
     }
 
     private static AssignmentResult.Assigned ResultFor(PendingAssignment request, AssignmentSnapshot snapshot)

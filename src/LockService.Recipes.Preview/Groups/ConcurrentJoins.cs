@@ -61,7 +61,11 @@ internal sealed class ConcurrentJoins
         lock (_gate)
         {
             Counts counts = _groups[group];
-            counts.Reserved -= hasReserved ? 1 : 0;
+            if (hasReserved)
+            {
+                counts.Reserved--;
+            }
+
             if (hasReserved && commitZxid is { } zxid)
             {
                 counts.CommitZxids.Enqueue(zxid);

@@ -82,7 +82,11 @@ internal sealed class GroupJoin(
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
         _snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
-        _boundKeys = _snapshot.OldLease is { } oldLease ? await boundKeys.ReadAsync(oldLease, deadline) : null;
+        _boundKeys = null;
+        if (_snapshot.OldLease is { } oldLease)
+        {
+            _boundKeys = await boundKeys.ReadAsync(oldLease, deadline);
+        }
     }
 
     internal override void AddTo(AtomicWrite write)
@@ -121,10 +125,15 @@ internal sealed class GroupJoin(
     }
 
     /// <summary>Creates the parent of all groups or the directory for revocation notices, which are missing at first.</summary>
-    internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline) =>
-        rejection.Error == ErrorCode.NoNode && _snapshot.Directory is null
-            ? store.ReadAsync(group.EnsureParentAsync, deadline)
-            : RevocationNotice.CreateFolderIfMissingAsync(store, group.Root, write, rejection, deadline);
+    internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
+    {
+        if (rejection.Error == ErrorCode.NoNode && _snapshot.Directory is null)
+        {
+            return store.ReadAsync(group.EnsureParentAsync, deadline);
+        }
+
+        return RevocationNotice.CreateFolderIfMissingAsync(store, group.Root, write, rejection, deadline);
+    }
 
     internal override void OnCommitted(CommitResult written) => tracker.OnCommitted(this, written);
 

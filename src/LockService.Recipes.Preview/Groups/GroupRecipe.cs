@@ -126,7 +126,13 @@ internal sealed class GroupRecipe(
         LeaseGrant? grant = await leases.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
             leases.RenewAsync(lease, lease is null ? terms : terms.WithRecord(record, lease), cancellationToken)
         );
-        return grant is null ? null : MemberLease.Of(grant, await reader.ReadGenerationAsync(grant));
+        if (grant is null)
+        {
+            return null;
+        }
+
+        long generation = await reader.ReadGenerationAsync(grant);
+        return MemberLease.Of(grant, generation);
     }
 
     /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
@@ -208,9 +214,12 @@ internal sealed class GroupRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        return leases.Find(name, leaseId) is { } lease
-            ? await assignments.AssignAsync(lease, options, cancellationToken)
-            : new AssignmentResult.Ended();
+        if (leases.Find(name, leaseId) is not { } lease)
+        {
+            return new AssignmentResult.Ended();
+        }
+
+        return await assignments.AssignAsync(lease, options, cancellationToken);
     }
 
     /// <inheritdoc cref="GroupReader.ListAsync"/>

@@ -30,7 +30,13 @@ internal sealed class GroupStateReads(StoreReader store, GroupReader reader, Bac
     protected override Task ProcessBatchAsync() =>
         Task.WhenAll(CurrentBatch.GroupBy(read => read.Group.Path).Select(reads => ReadGroupAsync([.. reads])));
 
-    protected override void Fail(Exception failure) => CurrentBatch.ForEach(read => read.TrySetException(failure));
+    protected override void Fail(Exception failure)
+    {
+        foreach (GroupStateRead read in CurrentBatch)
+        {
+            read.TrySetException(failure);
+        }
+    }
 
     private async Task ReadGroupAsync(GroupStateRead[] reads)
     {
@@ -41,12 +47,18 @@ internal sealed class GroupStateReads(StoreReader store, GroupReader reader, Bac
                 (client, token) => reader.ReadAsync(client, reads[0].Group, GroupRecipe.MaxMembers, token),
                 CancellationToken.None
             );
-            Array.ForEach(reads, read => read.TrySetResult(state));
+            foreach (GroupStateRead read in reads)
+            {
+                read.TrySetResult(state);
+            }
         }
         catch (CoordinationException e)
         {
             // The reads of other groups in the same batch are not affected.
-            Array.ForEach(reads, read => read.TrySetException(e));
+            foreach (GroupStateRead read in reads)
+            {
+                read.TrySetException(e);
+            }
         }
     }
 }

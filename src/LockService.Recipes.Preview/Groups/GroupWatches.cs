@@ -47,6 +47,11 @@ internal sealed class GroupWatches(GroupStateReads stateReads, OverdueLeases ove
     {
         GroupState state = await stateReads.ReadAsync(group, cancellationToken);
         bool hasChanged = await overdue.TryExpireAsync(state.LeasePaths, cancellationToken);
-        return hasChanged ? await stateReads.ReadAsync(group, cancellationToken) : state;
+        if (!hasChanged)
+        {
+            return state;
+        }
+
+        return await stateReads.ReadAsync(group, cancellationToken);
     }
 }

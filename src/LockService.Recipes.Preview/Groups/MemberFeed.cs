@@ -74,7 +74,12 @@ internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : F
         {
             // The nodes dictionary was read after the watch event, so it may be newer than the event. If the event is a deletion but the
             // znode exists again, the member has rejoined, and is reported as updated.
-            bool hasExpired = type == WatchEventType.NodeDeleted && _expired.Remove(name);
+            bool hasExpired = false;
+            if (type == WatchEventType.NodeDeleted)
+            {
+                hasExpired = _expired.Remove(name);
+            }
+
             if (nodes.TryGetValue(name, out NodeData? node) && MemberRecord.Parse(node.Data) is { } record)
             {
                 bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) previous);
@@ -85,8 +90,9 @@ internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : F
                     Publish(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
                 }
             }
-            else if (type == WatchEventType.NodeDeleted && _members.Remove(name, out (MemberRecord Record, long Zxid) departed))
+            else if (type == WatchEventType.NodeDeleted && _members.TryGetValue(name, out (MemberRecord Record, long Zxid) departed))
             {
+                _members.Remove(name);
                 Publish(hasExpired ? GroupEventType.Expired : GroupEventType.Left, name, departed.Record);
             }
         }

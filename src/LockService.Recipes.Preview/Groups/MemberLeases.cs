@@ -31,7 +31,12 @@ internal sealed class MemberLeases(
     public async Task<bool> EndAsync(Lease lease, LeaseEnd end, Deadline deadline, IdempotencyRecord? record = null)
     {
         // The lease's znode names the znode that reserves the member's name.
-        HeldLease? held = leaseTable.Known(lease.Path)?.Content as HeldLease ?? (await leaseReader.FindAsync([lease], deadline))[0]?.Held;
+        var held = leaseTable.Known(lease.Path)?.Content as HeldLease;
+        if (held is null)
+        {
+            held = (await leaseReader.FindAsync([lease], deadline))[0]?.Held;
+        }
+
         if (held is null)
         {
             return false;
@@ -132,7 +137,11 @@ internal sealed class MemberLeases(
 
             // The name znode is missing only if it was deleted directly in ZooKeeper. The lease must still be able to end.
             _hasNameZnode = nodes is [_, not null];
-            _bound = IsPossible && stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;
+            _bound = null;
+            if (IsPossible && stat.ChildCount > 0)
+            {
+                _bound = await bindings.ReadAsync(lease.Path, deadline);
+            }
         }
 
         internal override void AddTo(AtomicWrite write)

@@ -70,9 +70,12 @@ internal sealed class OnceRecipe(
 
         AcquireOptions withoutWait = options with { Wait = TimeSpan.Zero };
         AcquireResult result = await leases.AcquireAsync(key, withoutWait, cancellationToken);
-        return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
-            ? await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken)
-            : await ConcludeAsync(key, options, result, cancellationToken);
+        if (result is AcquireResult.Held && options.Wait > TimeSpan.Zero)
+        {
+            return await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken);
+        }
+
+        return await ConcludeAsync(key, options, result, cancellationToken);
     }
 
     /// <summary>Publishes the loader's value, and ends its lease.</summary>
@@ -100,7 +103,15 @@ internal sealed class OnceRecipe(
         await sharedClock.KnownAsync(cancellationToken);
         return await idempotency.RunAsync(
             request,
-            async (record, deadline) => lease is not null && await values.PublishAsync(lease, value, ttl, record, deadline),
+            async (record, deadline) =>
+            {
+                if (lease is null)
+                {
+                    return false;
+                }
+
+                return await values.PublishAsync(lease, value, ttl, record, deadline);
+            },
             _ => true
         );
     }
@@ -151,16 +162,21 @@ internal sealed class OnceRecipe(
         bool isAnswered = false;
         Task<AcquireResult> acquiring = leases.AcquireAsync(key, options with { IsAnswered = () => isAnswered }, either.Token);
         Task<OnceResult> value = values.WaitForValueAsync(key, after, either.Token);
-        if (await Task.WhenAny(acquiring, value) == value && value.IsCompletedSuccessfully)
+        Task first = await Task.WhenAny(acquiring, value);
+        if (first == value && value.IsCompletedSuccessfully)
         {
             // The value was published first, so the caller need not load it. Leave the lock's queue, and release the lease if it was
             // granted at the same moment.
             isAnswered = true;
             await either.CancelAsync();
             await ((Task)acquiring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (acquiring.IsCompletedSuccessfully && await acquiring is AcquireResult.Granted(var grant))
+            if (acquiring.IsCompletedSuccessfully)
             {
-                ReleaseInBackground(grant);
+                AcquireResult lateResult = await acquiring;
+                if (lateResult is AcquireResult.Granted(var grant))
+                {
+                    ReleaseInBackground(grant);
+                }
             }
 
             return await value;
@@ -193,7 +209,8 @@ internal sealed class OnceRecipe(
         Task<DocumentNode<ComputedValue?>> reading = values.Documents.GetAsync(key, cancellationToken);
         if (result is not AcquireResult.Granted(var grant))
         {
-            return values.ReaderOf((await reading).Content) ?? (OnceResult)new OnceResult.NotLoaded();
+            OnceResult? cached = values.ReaderOf((await reading).Content);
+            return cached ?? new OnceResult.NotLoaded();
         }
 
         OnceResult? value;

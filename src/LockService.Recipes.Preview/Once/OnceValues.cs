@@ -52,14 +52,23 @@ internal sealed class OnceValues
             : new OnceResult.Reader(value.Json, TimeSpan.FromMilliseconds(Math.Max(0, now - value.At)));
     }
 
-    internal async Task<OnceResult> WaitForValueAsync(string key, long after, CancellationToken cancellationToken) =>
-        ReaderOf(
-            (
-                await Documents.WaitForChangeAsync(_feeds, key, after, value => ReaderOf(value.Content) is not null, cancellationToken)
-            ).Content
-        )
+    internal async Task<OnceResult> WaitForValueAsync(string key, long after, CancellationToken cancellationToken)
+    {
+        DocumentNode<ComputedValue?> changed = await Documents.WaitForChangeAsync(
+            _feeds,
+            key,
+            after,
+            value => ReaderOf(value.Content) is not null,
+            cancellationToken
+        );
+        if (ReaderOf(changed.Content) is { } reader)
+        {
+            return reader;
+        }
+
         // The value expired between the notification and this check.
-        ?? (OnceResult)new OnceResult.NotLoaded();
+        return new OnceResult.NotLoaded();
+    }
 
     /// <returns>False if nothing was written, for example because the loader's lease has ended.</returns>
     internal async Task<bool> PublishAsync(

@@ -82,9 +82,12 @@ internal sealed class RateLimitRecipe
             cancellationToken.ThrowIfCancellationRequested();
         }
 
-        TakeOutcome outcome = taken.IsEffective
-            ? await _waits.WaitUntilDueAsync(name, options, taken.Outcome, refunds, key, cancellationToken)
-            : taken.Outcome;
+        TakeOutcome outcome = taken.Outcome;
+        if (taken.IsEffective)
+        {
+            outcome = await _waits.WaitUntilDueAsync(name, options, taken.Outcome, refunds, key, cancellationToken);
+        }
+
         return TakeResult.Of(name, outcome, isAllowed: taken.IsEffective || options.Cost == 0, _sharedClock.Now);
     }
 
@@ -115,7 +118,8 @@ internal sealed class RateLimitRecipe
     public async Task<RateLimitState?> GetAsync(string name, CancellationToken cancellationToken)
     {
         await _sharedClock.KnownAsync(cancellationToken);
-        return (await _documents.GetAsync(name, cancellationToken)).Content is { } limit ? ToState(name, limit) : null;
+        RateLimit? limit = (await _documents.GetAsync(name, cancellationToken)).Content;
+        return limit is null ? null : ToState(name, limit);
     }
 
     /// <summary>Lists the limits from which tokens were taken recently, sorted by name.</summary>

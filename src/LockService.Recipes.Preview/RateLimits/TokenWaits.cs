@@ -35,12 +35,15 @@ internal sealed class TokenWaits(
     /// Subscribes to notifications of refunds, which can shorten a wait, unless the request does not wait at all. Call this before taking
     /// the tokens, so that a refund between the take and the start of the wait is not missed.
     /// </summary>
-    internal async ValueTask<RefundListener> ListenForRefundsAsync(TimeSpan wait, CancellationToken cancellationToken) =>
-        new(
-            wait == TimeSpan.Zero
-                ? null
-                : await feeds.ListenAsync(_refundNoticePath, () => new DocumentFeed(_refundNoticePath), cancellationToken)
-        );
+    internal async ValueTask<RefundListener> ListenForRefundsAsync(TimeSpan wait, CancellationToken cancellationToken)
+    {
+        if (wait == TimeSpan.Zero)
+        {
+            return new RefundListener(null);
+        }
+
+        return new RefundListener(await feeds.ListenAsync(_refundNoticePath, () => new DocumentFeed(_refundNoticePath), cancellationToken));
+    }
 
     /// <summary>
     /// Waits until the tokens are due, and cancels the reservation if a caller without an idempotency key leaves (steps 2 and 3 in the
@@ -65,7 +68,12 @@ internal sealed class TokenWaits(
         while (remainingMs > 0)
         {
             WorkSlot.Release();
-            bool wasRefunded = mustRefresh || await refunds.WaitAsync(TimeSpan.FromMilliseconds(remainingMs), clock, stop.Token);
+            bool wasRefunded = mustRefresh;
+            if (!wasRefunded)
+            {
+                wasRefunded = await refunds.WaitAsync(TimeSpan.FromMilliseconds(remainingMs), clock, stop.Token);
+            }
+
             mustRefresh = false;
             if (wasRefunded)
             {
@@ -74,7 +82,12 @@ internal sealed class TokenWaits(
 
             if (stop.IsCancellationRequested)
             {
-                bool isUndone = key is null && await TryCancelReservationAsync(name, take, outcome);
+                bool isUndone = false;
+                if (key is null)
+                {
+                    isUndone = await TryCancelReservationAsync(name, take, outcome);
+                }
+
                 cancellationToken.ThrowIfCancellationRequested();
                 throw isUndone
                     ? new DrainingException()

@@ -31,8 +31,14 @@ internal sealed class LeasePlanner(
         foreach (Lease lease in leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>())
         {
             parts.GetOrAdd(PartKind.Lease, lease.Path, () =>
-                lease.Resource.Kind == LeaseKind.Group ? members.Enlist(lease) : terminator.Enlist(lease, AddDocument(lease.Resource))
-            );
+            {
+                if (lease.Resource.Kind == LeaseKind.Group)
+                {
+                    return members.Enlist(lease);
+                }
+
+                return terminator.Enlist(lease, AddDocument(lease.Resource));
+            });
         }
 
         DocumentParticipant<LeaseDocument?, bool> AddDocument(LeaseResource resource) =>

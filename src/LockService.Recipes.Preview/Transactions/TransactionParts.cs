@@ -70,17 +70,21 @@ internal sealed class TransactionParts(string root, SharedClock sharedClock)
                 return new OperationResult { Value = set.Value, ExpiresIn = set.Ttl };
             case TransactionOperation.Enqueue enqueue:
                 PendingEnqueue call = _enqueues[enqueue];
-                return Enqueues(enqueue.Queue).TryEnqueue(call)
+                bool wasEnqueued = Enqueues(enqueue.Queue).TryEnqueue(call);
+                return wasEnqueued
                     ? new OperationResult { Enqueued = call.Results }
                     : new OperationResult { Rejection = OperationRejection.QueueFull };
             case TransactionOperation.Ack ack:
-                return new OperationResult { Rejection = TryAck(ack) ? default : OperationRejection.LeaseLost };
+                bool wasAcknowledged = TryAck(ack);
+                return new OperationResult { Rejection = wasAcknowledged ? default : OperationRejection.LeaseLost };
             case TransactionOperation.Release(var leaseId):
-                return new OperationResult { Rejection = TryRelease(leaseId) ? default : OperationRejection.LeaseLost };
+                bool wasReleased = TryRelease(leaseId);
+                return new OperationResult { Rejection = wasReleased ? default : OperationRejection.LeaseLost };
             case TransactionOperation.PutConfig put:
                 return Put(put.Key, put.Value);
             case TransactionOperation.DeleteConfig(var key):
-                return new OperationResult { Rejection = Config(key).Remove() ? default : OperationRejection.NotFound };
+                bool wasRemoved = Config(key).Remove();
+                return new OperationResult { Rejection = wasRemoved ? default : OperationRejection.NotFound };
             case TransactionOperation.Read(var kind, var name):
                 return Read(kind, name);
             default:
@@ -119,7 +123,12 @@ internal sealed class TransactionParts(string root, SharedClock sharedClock)
 
     private bool TryRelease(string leaseId)
     {
-        if (Holder(leaseId) is not { } holder || !holder.TryRelease())
+        if (Holder(leaseId) is not { } holder)
+        {
+            return false;
+        }
+
+        if (!holder.TryRelease())
         {
             return false;
         }

@@ -102,7 +102,16 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
     {
         string path = PathOf(name);
         NodeData? body = await store.ReadAsync(
-            async (client, token) => await client.GetDataAsync(path, token) ?? await StoreReader.GetLatestAsync(client, path, token),
+            async (client, token) =>
+            {
+                NodeData? found = await client.GetDataAsync(path, token);
+                if (found is not null)
+                {
+                    return found;
+                }
+
+                return await StoreReader.GetLatestAsync(client, path, token);
+            },
             CancellationToken.None
         );
         return body?.Data;

@@ -145,13 +145,20 @@ internal sealed class ConfigParticipant(
         _endedWithLease = false;
         // Check that the binding znode really exists. If another ZooKeeper client deleted the lease's znode and its children, the key still
         // names the lease, and a write that tried to delete the missing binding would fail.
-        NodeData? binding = _before?.Newest.BoundTo is { } holder
-            ? await store.ReadAsync((client, token) => client.GetDataAsync(BindingOf(holder), token), deadline)
-            : null;
+        NodeData? binding = null;
+        if (_before?.Newest.BoundTo is { } holder)
+        {
+            binding = await store.ReadAsync((client, token) => client.GetDataAsync(BindingOf(holder), token), deadline);
+        }
+
         _isBound = binding is not null;
         OldSlot = binding is { Data.IsEmpty: false } ? Encoding.UTF8.GetString(binding.Data.Span) : null;
         NewSlot = null;
-        _bodyBefore = IsBodyWanted && _before is not null ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
+        _bodyBefore = null;
+        if (IsBodyWanted && _before is not null)
+        {
+            _bodyBefore = await bodies.ReadAsync(_before.Newest, CancellationToken.None);
+        }
     }
 
     internal override void AddTo(AtomicWrite write)
