@@ -27,7 +27,12 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
             throw NotUnicode();
         }
 
-        return Utf8.IsValid(text) && HasWholeSurrogates(text) ? new JsonText(text) : throw NotUnicode();
+        if (!Utf8.IsValid(text) || !HasWholeSurrogates(text))
+        {
+            throw NotUnicode();
+        }
+
+        return new JsonText(text);
     }
 
     public override void Write(Utf8JsonWriter writer, JsonText value, JsonSerializerOptions options)

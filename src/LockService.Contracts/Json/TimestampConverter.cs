@@ -7,10 +7,15 @@ namespace LockService.Contracts.Json;
 /// <summary>Writes timestamps as RFC 3339 in UTC with exactly three fractional digits, so that they sort correctly as strings.</summary>
 internal sealed class TimestampConverter : JsonConverter<DateTimeOffset>
 {
-    public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TryGetDateTimeOffset(out DateTimeOffset value)
-            ? value.ToUniversalTime()
-            : throw new JsonException("must be an RFC 3339 time.");
+    public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        if (!reader.TryGetDateTimeOffset(out DateTimeOffset value))
+        {
+            throw new JsonException("must be an RFC 3339 time.");
+        }
+
+        return value.ToUniversalTime();
+    }
 
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
     {

@@ -13,7 +13,12 @@ internal sealed class WordConverter<T> : JsonConverter<T>
     public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         int index = reader.TokenType == JsonTokenType.String ? Array.IndexOf(s_words, reader.GetString()) : -1;
-        return index >= 0 ? s_values[index] : throw new JsonException($"must be \"{string.Join("\" or \"", s_words)}\".");
+        if (index < 0)
+        {
+            throw new JsonException($"must be \"{string.Join("\" or \"", s_words)}\".");
+        }
+
+        return s_values[index];
     }
 
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
