@@ -31,10 +31,15 @@ internal sealed class CredentialWatch(TimeProvider clock)
     /// Middleware that aborts a waiting request or an event stream when its credential ends or its permissions change. The client is
     /// authenticated again when it reconnects.
     /// </summary>
-    internal Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
-            ? WatchAsync(context, next, caller)
-            : next(context);
+    internal Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null)
+        {
+            return WatchAsync(context, next, caller);
+        }
+
+        return next(context);
+    }
 
     private async Task WatchAsync(HttpContext context, RequestDelegate next, CallerIdentity caller)
     {

@@ -44,9 +44,12 @@ internal sealed class IdentityProvider(string authority, string? issuer, HttpMes
             );
         }
 
-        return Uri.TryCreate(document.JwksUri, UriKind.Absolute, out Uri? keys) && keys.Scheme == Uri.UriSchemeHttps
-            ? (document.Issuer, keys)
-            : throw new FormatException($"its jwks_uri must be an https URL, but is '{document.JwksUri}'.");
+        if (!Uri.TryCreate(document.JwksUri, UriKind.Absolute, out Uri? keys) || keys.Scheme != Uri.UriSchemeHttps)
+        {
+            throw new FormatException($"its jwks_uri must be an https URL, but is '{document.JwksUri}'.");
+        }
+
+        return (document.Issuer, keys);
     }
 
     private async Task<T> GetAsync<T>(Uri url, Func<byte[], T> read, CancellationToken cancellationToken)
@@ -54,9 +57,12 @@ internal sealed class IdentityProvider(string authority, string? issuer, HttpMes
         try
         {
             using HttpResponseMessage response = await _http.GetAsync(url, cancellationToken);
-            return response.IsSuccessStatusCode
-                ? read(await response.Content.ReadAsByteArrayAsync(cancellationToken))
-                : throw new IOException($"{url} returned {(int)response.StatusCode}.");
+            if (!response.IsSuccessStatusCode)
+            {
+                throw new IOException($"{url} returned {(int)response.StatusCode}.");
+            }
+
+            return read(await response.Content.ReadAsByteArrayAsync(cancellationToken));
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
         {

@@ -49,9 +49,12 @@ internal sealed class KeyAuthentication(
         ReadOnlySpan<char> key = CredentialOf(Context);
         if (key.IsEmpty)
         {
-            return Request.Headers.ContainsKey(HeaderNames.Authorization)
-                ? Reject("The Authorization header has no bearer credential.")
-                : s_nothing;
+            if (Request.Headers.ContainsKey(HeaderNames.Authorization))
+            {
+                return Reject("The Authorization header has no bearer credential.");
+            }
+
+            return s_nothing;
         }
 
         if (files.Principals is not { } principals)
@@ -59,9 +62,12 @@ internal sealed class KeyAuthentication(
             return Reject("The credential does not have the form of a token.");
         }
 
-        return principals.FindKey(key) is { } found
-            ? Task.FromResult(AuthenticateResult.Success(new AuthenticationTicket(found.User, SchemeName)))
-            : Reject(principals.DescribeRejection(key));
+        if (principals.FindKey(key) is not { } found)
+        {
+            return Reject(principals.DescribeRejection(key));
+        }
+
+        return Task.FromResult(AuthenticateResult.Success(new AuthenticationTicket(found.User, SchemeName)));
     }
 
     protected override Task HandleChallengeAsync(AuthenticationProperties properties)

@@ -81,7 +81,12 @@ internal sealed class TokenAuthentication(
             }
         }
 
-        return result.Succeeded ? result : CredentialRejection.Fail(Context, Describe(result.Failure, token));
+        if (!result.Succeeded)
+        {
+            return CredentialRejection.Fail(Context, Describe(result.Failure, token));
+        }
+
+        return result;
     }
 
     /// <summary>Turns the claims of a validated token into the principal's name and permissions.</summary>

@@ -20,7 +20,15 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
 
     private readonly GuardOptions _options = guards.Value;
 
-    public Task InvokeAsync(HttpContext context) => log.IsEnabled ? ServeAsync(context) : next(context);
+    public Task InvokeAsync(HttpContext context)
+    {
+        if (!log.IsEnabled)
+        {
+            return next(context);
+        }
+
+        return ServeAsync(context);
+    }
 
     private async Task ServeAsync(HttpContext context)
     {

@@ -137,7 +137,11 @@ internal sealed partial class AuditTrail(
                 return;
             }
 
-            _changeBytes += isChange ? line.Length : 0;
+            if (isChange)
+            {
+                _changeBytes += line.Length;
+            }
+
             _waiting.Write(line);
             _writing ??= WriteAsync();
         }

@@ -39,7 +39,12 @@ internal sealed class BrowserGuard(RequestDelegate next, IOptions<GuardOptions> 
 
         // Reads outside the API return no client data, so links from other sites to them are allowed.
         bool isHarmless = !isApi && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
-        return isHarmless || !IsForeign(request) ? next(context) : new ForbiddenOrigin(request.Headers.Origin).ExecuteAsync(context);
+        if (!isHarmless && IsForeign(request))
+        {
+            return new ForbiddenOrigin(request.Headers.Origin).ExecuteAsync(context);
+        }
+
+        return next(context);
     }
 
     /// <summary>Whether a browser sent the request on behalf of a page whose origin is not allowed.</summary>

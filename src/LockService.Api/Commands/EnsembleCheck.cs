@@ -114,7 +114,8 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             return null;
         }
 
-        IReadOnlyList<Acl> acl = (await client.GetAclAsync(options.Root))?.Entries ?? options.Credentials.OwnNodes;
+        NodeAcl? rootAcl = await client.GetAclAsync(options.Root);
+        IReadOnlyList<Acl> acl = rootAcl?.Entries ?? options.Credentials.OwnNodes;
         bool isOpen = acl.Any(entry => entry.Scheme == "world");
         report.Check(
             !isOpen,

@@ -66,9 +66,18 @@ internal static class HealthCommand
     /// <summary>
     /// Kestrel binds a host name to the loopback interface or to all interfaces, so the loopback address reaches it in both cases.
     /// </summary>
-    private static EndPoint TargetOf(BindingAddress address) =>
-        address.IsUnixPipe ? new UnixDomainSocketEndPoint(address.UnixPipePath)
-        : IPAddress.TryParse(address.Host, out IPAddress? ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any)
-            ? new IPEndPoint(ip, address.Port)
-        : new IPEndPoint(IPAddress.Loopback, address.Port);
+    private static EndPoint TargetOf(BindingAddress address)
+    {
+        if (address.IsUnixPipe)
+        {
+            return new UnixDomainSocketEndPoint(address.UnixPipePath);
+        }
+
+        if (IPAddress.TryParse(address.Host, out IPAddress? ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any))
+        {
+            return new IPEndPoint(ip, address.Port);
+        }
+
+        return new IPEndPoint(IPAddress.Loopback, address.Port);
+    }
 }

@@ -80,8 +80,15 @@ internal sealed class LimitedHandshake : ConnectionContext
         private ReadOnlySequence<byte> _offered;
         private FairLimiterSlot? _slot;
 
-        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-            _isLimited ? ReadLimitedAsync(cancellationToken) : input.ReadAsync(cancellationToken);
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+        {
+            if (_isLimited)
+            {
+                return ReadLimitedAsync(cancellationToken);
+            }
+
+            return input.ReadAsync(cancellationToken);
+        }
 
         public override bool TryRead(out ReadResult result)
         {

@@ -64,7 +64,8 @@ internal static class ElectionEndpoints
             Key = command.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await elections.CampaignAsync(command.Name, options, cancellationToken) switch
+        CampaignResult result = await elections.CampaignAsync(command.Name, options, cancellationToken);
+        return result switch
         {
             CampaignResult.Elected(var leadership) => TypedResults.Ok(leadership.ToReply()),
             CampaignResult.NotElected rejection => new NotElected(command.Name, rejection),
@@ -102,8 +103,11 @@ internal static class ElectionEndpoints
 
     /// <summary>Resign leadership</summary>
     /// <remarks>Ends the leader's lease, and elects the first waiting candidate.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ReleaseRequest> command, ElectionRecipe elections) =>
-        await elections.ResignAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ReleaseRequest> command, ElectionRecipe elections)
+    {
+        bool hasResigned = await elections.ResignAsync(command.Name, command.Body.LeaseId);
+        return hasResigned ? TypedResults.NoContent() : new LeaseLost();
+    }
 
     /// <summary>Depose the leader</summary>
     /// <remarks>

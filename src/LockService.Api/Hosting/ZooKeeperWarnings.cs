@@ -58,15 +58,14 @@ internal sealed partial class ZooKeeperWarnings(
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stoppingToken);
         try
         {
-            if (VersionIn(await FourLetterWord.AskAsync(server, "srvr", tls, ends.Token)) is { } version && version < Safe)
+            string status = await FourLetterWord.AskAsync(server, "srvr", tls, ends.Token);
+            if (VersionIn(status) is { } version && version < Safe)
             {
                 Log.CanLose(log, server, version);
             }
 
-            if (
-                HeapIn(await FourLetterWord.AskAsync(server, "envi", tls, ends.Token)) is { } heap
-                && !IsLargeEnough(heap, expectedMegabytes)
-            )
+            string environment = await FourLetterWord.AskAsync(server, "envi", tls, ends.Token);
+            if (HeapIn(environment) is { } heap && !IsLargeEnough(heap, expectedMegabytes))
             {
                 Log.SmallHeap(log, server, heap, expectedMegabytes);
             }

@@ -67,9 +67,12 @@ internal sealed class CallerShares(
         }
 
         Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
-        return percent < 100 && endpoint?.GetMetadata<MayWait>() is not null
-            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)))
-            : next(context);
+        if (percent < 100 && endpoint?.GetMetadata<MayWait>() is not null)
+        {
+            return WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)));
+        }
+
+        return next(context);
     }
 
     private bool FailsAuthentication(HttpContext probe) => AuthenticatedProbe.LacksCredential(probe) && _requiresAuthentication;

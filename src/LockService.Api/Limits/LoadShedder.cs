@@ -42,7 +42,12 @@ internal sealed class LoadShedder(Coordination coordination, TimeSpan queueTime)
         if (await slot.TakeAsync(queueTime, call.HttpContext.RequestAborted))
         {
             WorkSlot.Current = slot;
-            return CredentialWatch.FindRejection(call.HttpContext) ?? await next(call);
+            if (CredentialWatch.FindRejection(call.HttpContext) is { } rejection)
+            {
+                return rejection;
+            }
+
+            return await next(call);
         }
 
         // The slots also run out when ZooKeeper is unreachable. Clients stay with an overloaded instance, so they must get a 503 then.

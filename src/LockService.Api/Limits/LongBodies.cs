@@ -27,9 +27,13 @@ internal sealed class LongBodies(TimeProvider clock) : IDisposable
     internal async Task<LongBody> BeginAsync(HttpContext context)
     {
         var turn = new FairLimiterSlot(_turns, CallerAddress.NameOf(context));
-        return await turn.TakeAsync(s_timeout, context.RequestAborted)
-            ? new LongBody(turn, clock, context.RequestAborted)
-            : throw new ProblemException(new QuotaExceeded("concurrent request bodies over 64 KiB", MaxOfOneCaller, MaxOfOneCaller));
+        bool hasTurn = await turn.TakeAsync(s_timeout, context.RequestAborted);
+        if (!hasTurn)
+        {
+            throw new ProblemException(new QuotaExceeded("concurrent request bodies over 64 KiB", MaxOfOneCaller, MaxOfOneCaller));
+        }
+
+        return new LongBody(turn, clock, context.RequestAborted);
     }
 
     public void Dispose() => _turns.Dispose();

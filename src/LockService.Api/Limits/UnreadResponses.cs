@@ -139,7 +139,10 @@ internal sealed partial class UnreadResponses(long maxBytes, TimeProvider clock,
             }
         }
 
-        surplus.ForEach(unread => unread.Cut());
+        foreach (UnreadResponse unread in surplus)
+        {
+            unread.Cut();
+        }
     }
 
     private void Forget(UnreadResponse answer)

@@ -123,8 +123,11 @@ internal static class LockEndpoints
     /// Ends the lease, and the next waiter gets the lock immediately. Fails with `lease-lost` if the lease has already ended, also for the
     /// retry of a release that was applied.
     /// </remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, LockRecipe locks) =>
-        await locks.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, LockRecipe locks)
+    {
+        bool wasReleased = await locks.ReleaseAsync(command.Name, command.Body.LeaseId);
+        return wasReleased ? TypedResults.NoContent() : new LeaseLost();
+    }
 
     /// <summary>Verify a lock's holder</summary>
     /// <remarks>
@@ -138,9 +141,16 @@ internal static class LockEndpoints
         CancellationToken cancellationToken
     )
     {
-        bool valid = command.Body.LeaseId is { } leaseId
-            ? await locks.VerifyAsync(command.Name, leaseId, cancellationToken)
-            : await locks.VerifyAsync(command.Name, command.Body.FencingToken!.Value, cancellationToken);
+        bool valid;
+        if (command.Body.LeaseId is { } leaseId)
+        {
+            valid = await locks.VerifyAsync(command.Name, leaseId, cancellationToken);
+        }
+        else
+        {
+            valid = await locks.VerifyAsync(command.Name, command.Body.FencingToken!.Value, cancellationToken);
+        }
+
         return TypedResults.Ok(new VerifyReply(valid));
     }
 

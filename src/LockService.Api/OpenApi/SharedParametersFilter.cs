@@ -42,7 +42,12 @@ internal sealed class SharedParametersFilter : IDocumentFilter
             return $"name-in-{first.Operation.Tags!.First().Name!.Replace(' ', '-').ToLowerInvariant()}";
         }
 
-        return isAmbiguous ? $"{name}-to-{(first.Method == HttpMethod.Get ? "read" : "write")}" : name;
+        if (!isAmbiguous)
+        {
+            return name;
+        }
+
+        return first.Method == HttpMethod.Get ? $"{name}-to-read" : $"{name}-to-write";
     }
 
     private static string ContentOf(IOpenApiParameter parameter)

@@ -17,15 +17,16 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
     /// Parses a name from the key file. The kind is unambiguous: a subject starts with an attribute type and <c>=</c>, a URI with a
     /// scheme and a colon, and a host name contains neither character.
     /// </summary>
-    internal static CertificateName Parse(string text) =>
-        new(
-            text.AsSpan().IndexOfAny('=', ':') is >= 0 and var mark
-                ? text[mark] == '='
-                    ? CertificateNameKind.Subject
-                    : CertificateNameKind.Uri
-                : CertificateNameKind.HostName,
-            text
-        );
+    internal static CertificateName Parse(string text)
+    {
+        int mark = text.AsSpan().IndexOfAny('=', ':');
+        if (mark < 0)
+        {
+            return new(CertificateNameKind.HostName, text);
+        }
+
+        return new(text[mark] == '=' ? CertificateNameKind.Subject : CertificateNameKind.Uri, text);
+    }
 
     /// <summary>
     /// Returns the subject, followed by the DNS and URI subject alternative names (RFC 5280, 4.2.1.6) in certificate order. These must

@@ -33,8 +33,11 @@ internal sealed record ClientAuthorities(byte[] File, X509Certificate2Collection
             throw new FormatException(e.Message, e);
         }
 
-        return certificates.Count > 0
-            ? new ClientAuthorities(file, certificates)
-            : throw new FormatException("it contains no certificate.");
+        if (certificates.Count == 0)
+        {
+            throw new FormatException("it contains no certificate.");
+        }
+
+        return new ClientAuthorities(file, certificates);
     }
 }

@@ -68,13 +68,17 @@ internal sealed partial record Permission(Verb Verb, string? Kind, NamePattern N
             return null;
         }
 
-        return ResourceNames.IsValid(text) || (isPrefix && ResourceNames.FindPrefixError(text) is null)
-            ? new Permission(
-                Enum.Parse<Verb>(match.Groups["verb"].Value, ignoreCase: true),
-                kind == All ? null : kind,
-                new NamePattern(text, isPrefix)
-            )
-            : null;
+        bool isValid = ResourceNames.IsValid(text) || (isPrefix && ResourceNames.FindPrefixError(text) is null);
+        if (!isValid)
+        {
+            return null;
+        }
+
+        return new Permission(
+            Enum.Parse<Verb>(match.Groups["verb"].Value, ignoreCase: true),
+            kind == All ? null : kind,
+            new NamePattern(text, isPrefix)
+        );
     }
 
     /// <summary>A colon may replace the space after the verb, because OAuth scopes cannot contain spaces.</summary>

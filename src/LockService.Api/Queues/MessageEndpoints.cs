@@ -66,10 +66,11 @@ internal static class MessageEndpoints
         MessageInPath message,
         QueueRecipe queues,
         CancellationToken cancellationToken
-    ) =>
-        await queues.Messages.FindAsync(path.Name, message.MessageId, cancellationToken) is { } found
-            ? TypedResults.Ok(found.ToReply())
-            : new MessageNotFound(path.Name);
+    )
+    {
+        SeenMessage? found = await queues.Messages.FindAsync(path.Name, message.MessageId, cancellationToken);
+        return found is null ? new MessageNotFound(path.Name) : TypedResults.Ok(found.ToReply());
+    }
 
     /// <summary>Change a message's delay or priority</summary>
     /// <remarks>
@@ -94,14 +95,18 @@ internal static class MessageEndpoints
             command.Key,
             cancellationToken
         );
-        return change switch
+        if (change == MessageChange.NotFound)
         {
-            MessageChange.NotFound => new MessageNotFound(command.Name),
-            MessageChange.Leased => new MessageLeased(),
-            _ => await messages.FindAsync(command.Name, id, cancellationToken) is { } changed
-                ? TypedResults.Ok(changed.ToReply())
-                : TypedResults.NoContent(),
-        };
+            return new MessageNotFound(command.Name);
+        }
+
+        if (change == MessageChange.Leased)
+        {
+            return new MessageLeased();
+        }
+
+        SeenMessage? changed = await messages.FindAsync(command.Name, id, cancellationToken);
+        return changed is null ? TypedResults.NoContent() : TypedResults.Ok(changed.ToReply());
     }
 
     /// <summary>Delete a message</summary>
@@ -115,13 +120,22 @@ internal static class MessageEndpoints
         KeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
-    ) =>
-        await queues.Messages.RemoveAsync(path.Name, message.MessageId, force.IsForced, key.Request, cancellationToken) switch
+    )
+    {
+        MessageChange change = await queues.Messages.RemoveAsync(
+            path.Name,
+            message.MessageId,
+            force.IsForced,
+            key.Request,
+            cancellationToken
+        );
+        return change switch
         {
             MessageChange.NotFound => new MessageNotFound(path.Name),
             MessageChange.Leased => new MessageLeased(),
             _ => TypedResults.NoContent(),
         };
+    }
 
     /// <summary>Redrive dead letters</summary>
     /// <remarks>

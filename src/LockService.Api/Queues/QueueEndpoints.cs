@@ -135,13 +135,16 @@ internal static class QueueEndpoints
         KeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
-    ) =>
-        await queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken) switch
+    )
+    {
+        RemoveResult result = await queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken);
+        return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => QueueProblems.NotFound(path.Name),
             _ => new PreconditionFailed("queue", path.Name),
         };
+    }
 
     /// <summary>Pause a queue</summary>
     /// <remarks>
@@ -153,10 +156,11 @@ internal static class QueueEndpoints
         KeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
-    ) =>
-        await queues.PauseAsync(path.Name, pauses: true, key.Request, cancellationToken) is { } queue
-            ? TypedResults.Ok(queue.ToReply())
-            : QueueProblems.NotFound(path.Name);
+    )
+    {
+        QueueState? queue = await queues.PauseAsync(path.Name, pauses: true, key.Request, cancellationToken);
+        return queue is null ? QueueProblems.NotFound(path.Name) : TypedResults.Ok(queue.ToReply());
+    }
 
     /// <summary>Resume a queue</summary>
     /// <remarks>Resumes delivery from a paused queue. Waiting consumers receive messages immediately.</remarks>
@@ -165,10 +169,11 @@ internal static class QueueEndpoints
         KeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
-    ) =>
-        await queues.PauseAsync(path.Name, pauses: false, key.Request, cancellationToken) is { } queue
-            ? TypedResults.Ok(queue.ToReply())
-            : QueueProblems.NotFound(path.Name);
+    )
+    {
+        QueueState? queue = await queues.PauseAsync(path.Name, pauses: false, key.Request, cancellationToken);
+        return queue is null ? QueueProblems.NotFound(path.Name) : TypedResults.Ok(queue.ToReply());
+    }
 
     /// <summary>Enqueue messages</summary>
     /// <remarks>

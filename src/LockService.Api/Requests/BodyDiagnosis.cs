@@ -113,7 +113,10 @@ internal static class BodyDiagnosis
                 return false;
             }
 
-            isReadable &= CheckValue(item, itemType, $"{path}[{index}]", errors);
+            if (!CheckValue(item, itemType, $"{path}[{index}]", errors))
+            {
+                isReadable = false;
+            }
         }
 
         return isReadable;
@@ -161,8 +164,10 @@ internal static class BodyDiagnosis
             TypeCode.Int64 => "a 64-bit integer",
             TypeCode.Int32 => "a 32-bit integer",
             TypeCode.Boolean => "true or false",
-            TypeCode.String => json.ValueKind == JsonValueKind.String ? "valid Unicode" : "a string",
-            _ => type.Kind == JsonTypeInfoKind.Enumerable ? "an array" : "an object",
+            TypeCode.String when json.ValueKind == JsonValueKind.String => "valid Unicode",
+            TypeCode.String => "a string",
+            _ when type.Kind == JsonTypeInfoKind.Enumerable => "an array",
+            _ => "an object",
         };
 
     private static JsonDocument Parse(byte[] json)

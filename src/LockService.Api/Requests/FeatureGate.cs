@@ -12,10 +12,15 @@ internal sealed class FeatureGate(RequestDelegate next, IOptions<FeatureOptions>
 {
     private readonly PreviewFeatures _disabled = options.Value.Disabled;
 
-    public Task InvokeAsync(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<RequiredFeature>() is { } required && _disabled.HasFlag(required.Feature)
-            ? required.ToProblem().ExecuteAsync(context)
-            : next(context);
+    public Task InvokeAsync(HttpContext context)
+    {
+        if (context.GetEndpoint()?.Metadata.GetMetadata<RequiredFeature>() is { } required && _disabled.HasFlag(required.Feature))
+        {
+            return required.ToProblem().ExecuteAsync(context);
+        }
+
+        return next(context);
+    }
 }
 
 /// <summary>Endpoint metadata: the preview feature that a route belongs to.</summary>

@@ -113,7 +113,11 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
                     next = last;
                 }
 
-                reads += next is null ? 0 : 1;
+                if (next is not null)
+                {
+                    reads++;
+                }
+
                 if (next is not null && (!_isOneLevel || (hasBodies && items.Count > 0) || reads == MaxReads))
                 {
                     return new Page<T>(items, next) { Prefixes = prefixes, Unreadable = unreadable };

@@ -80,9 +80,12 @@ internal static class RequestJson
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             ReadOnlySpan<byte> text = reader.HasValueSequence ? reader.ValueSequence.ToArray() : reader.ValueSpan;
-            return reader.TokenType == JsonTokenType.Number && T.TryParse(text, IntegerStyles, CultureInfo.InvariantCulture, out T value)
-                ? value
-                : throw new JsonException();
+            if (reader.TokenType == JsonTokenType.Number && T.TryParse(text, IntegerStyles, CultureInfo.InvariantCulture, out T value))
+            {
+                return value;
+            }
+
+            throw new JsonException();
         }
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>

@@ -48,8 +48,11 @@ internal sealed class BufferedJson(int status, byte[] body) : IResult
         response.StatusCode = status;
         response.ContentType = "application/json; charset=utf-8";
         response.ContentLength = body.Length;
-        return body.Length <= UnreadResponses.LongBytes
-            ? response.BodyWriter.WriteAsync(body, CancellationToken.None).AsTask()
-            : httpContext.RequestServices.GetRequiredService<UnreadResponses>().WriteAsync(httpContext, body);
+        if (body.Length <= UnreadResponses.LongBytes)
+        {
+            return response.BodyWriter.WriteAsync(body, CancellationToken.None).AsTask();
+        }
+
+        return httpContext.RequestServices.GetRequiredService<UnreadResponses>().WriteAsync(httpContext, body);
     }
 }

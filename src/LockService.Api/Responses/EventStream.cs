@@ -30,10 +30,16 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
 
     /// <summary>Streams a subscription's events, and disposes the subscription at the end.</summary>
     internal static EventStream Of<TEvent>(Subscription<TEvent> events, Func<TEvent, SentEvent> toSent)
-        where TEvent : CoordinationEvent =>
-        new(events, async (most, cancellationToken) =>
-            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(toSent)]
-        );
+        where TEvent : CoordinationEvent => new(events, async (most, cancellationToken) =>
+        {
+            if (events.IsOver)
+            {
+                return null;
+            }
+
+            IReadOnlyList<TEvent> read = await events.ReadAsync(most, cancellationToken);
+            return [.. read.Select(toSent)];
+        });
 
     public async Task ExecuteAsync(HttpContext httpContext)
     {

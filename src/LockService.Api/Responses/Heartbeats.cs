@@ -38,9 +38,14 @@ internal static class Heartbeats
     internal static RouteHandlerBuilder WithHeartbeats(this RouteHandlerBuilder endpoint) =>
         endpoint.AddEndpointFilter(
             (call, next) =>
-                AreRequested(call.HttpContext.Request)
-                    ? SendWhileAsync(call.HttpContext, BufferedJson.FilterAsync(call, next).AsTask())
-                    : next(call)
+            {
+                if (!AreRequested(call.HttpContext.Request))
+                {
+                    return next(call);
+                }
+
+                return SendWhileAsync(call.HttpContext, BufferedJson.FilterAsync(call, next).AsTask());
+            }
         );
 
     private static bool AreRequested(HttpRequest request) =>

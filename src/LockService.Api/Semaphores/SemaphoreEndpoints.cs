@@ -83,7 +83,8 @@ internal static class SemaphoreEndpoints
         {
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await semaphores.AcquireAsync(command.Name, options, cancellationToken) switch
+        PermitResult result = await semaphores.AcquireAsync(command.Name, options, cancellationToken);
+        return result switch
         {
             PermitResult.Granted(var grant) => TypedResults.Ok(grant.ToReply()),
             PermitResult.NoPermits rejection => new NoPermits(rejection),
@@ -117,8 +118,11 @@ internal static class SemaphoreEndpoints
 
     /// <summary>Release permits</summary>
     /// <remarks>Ends the lease. Waiters get the permits immediately.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, SemaphoreRecipe semaphores) =>
-        await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, SemaphoreRecipe semaphores)
+    {
+        bool wasReleased = await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId);
+        return wasReleased ? TypedResults.NoContent() : new LeaseLost();
+    }
 
     /// <summary>Get a semaphore's holders and waiters</summary>
     /// <remarks>
@@ -178,7 +182,8 @@ internal static class SemaphoreEndpoints
         ForceReleaseOptions? forced = force.IsForced
             ? new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "the semaphore was deleted" }
             : null;
-        return await semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request) switch
+        RemoveResult result = await semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request);
+        return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => SemaphoreProblems.NotFound(path.Name),

@@ -70,7 +70,12 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
             .. settings.Select(setting => FindError(setting.Key, setting.Value)).OfType<string>(),
             .. SettingsBinder.FindErrors(file, SettingsBinder.Bind(file, new QuotaOptions())),
         ];
-        return errors.Length == 0 ? settings : throw new FormatException(string.Join(' ', errors));
+        if (errors.Length > 0)
+        {
+            throw new FormatException(string.Join(' ', errors));
+        }
+
+        return settings;
     }
 
     private static string? FindError(string key, string? value)

@@ -60,7 +60,13 @@ internal sealed class FairLimiter(int slots, int share) : IDisposable
     {
         Task<RateLimitLease> wait = attempt.AsTask();
         await ((Task)wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return !wait.IsCanceled && await wait is { IsAcquired: true } lease ? lease : null;
+        if (wait.IsCanceled)
+        {
+            return null;
+        }
+
+        RateLimitLease lease = await wait;
+        return lease.IsAcquired ? lease : null;
     }
 }
 

@@ -98,12 +98,14 @@ internal static class ConfigEndpoints
         CancellationToken cancellationToken
     )
     {
-        // "If-None-Match: *" matches any existing value, so treat it as the current version and wait for the next one.
-        IReadOnlyList<long>? versions =
-            !known.AreAny ? known.Versions
-            : await configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellationToken) is { } present
-                ? [present.State.Tag]
-            : null;
+        IReadOnlyList<long>? versions = known.Versions;
+        if (known.AreAny)
+        {
+            // "If-None-Match: *" matches any existing value, so treat it as the current version and wait for the next one.
+            ConfigValue? present = await configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellationToken);
+            versions = present is null ? null : [present.State.Tag];
+        }
+
         ConfigValue? value = await configuration.GetAsync(path.Name, query.Version, versions, query.Wait, cancellationToken);
         if (value is null)
         {
@@ -124,10 +126,16 @@ internal static class ConfigEndpoints
         NameInPath path,
         ConfigurationRecipe configuration,
         CancellationToken cancellationToken
-    ) =>
-        await configuration.ListVersionsAsync(path.Name, cancellationToken) is { } versions
-            ? TypedResults.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]))
-            : NotFound(path.Name, version: null);
+    )
+    {
+        IReadOnlyList<ConfigState>? versions = await configuration.ListVersionsAsync(path.Name, cancellationToken);
+        if (versions is null)
+        {
+            return NotFound(path.Name, version: null);
+        }
+
+        return TypedResults.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]));
+    }
 
     /// <summary>Roll back a configuration key</summary>
     /// <remarks>
@@ -141,13 +149,14 @@ internal static class ConfigEndpoints
     )
     {
         long version = command.Body.Version!.Value;
-        return await configuration.RollBackAsync(
+        RollBackResult result = await configuration.RollBackAsync(
             command.Name,
             version,
             CallerAddress.NameOf(context),
             conditions.ToCondition(),
             command.Key
-        ) switch
+        );
+        return result switch
         {
             RollBackResult.Done(var state) => TypedResults.Ok(state.ToReply()).WithETag(state.Tag),
             RollBackResult.NotFound => NotFound(command.Name, version),
@@ -162,13 +171,16 @@ internal static class ConfigEndpoints
         Preconditions conditions,
         KeyInHeader key,
         ConfigurationRecipe configuration
-    ) =>
-        await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request) switch
+    )
+    {
+        RemoveResult result = await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request);
+        return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => NotFound(path.Name, version: null),
             _ => new PreconditionFailed("key", path.Name),
         };
+    }
 
     /// <summary>List or watch configuration keys</summary>
     /// <remarks>

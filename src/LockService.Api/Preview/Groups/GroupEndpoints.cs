@@ -93,8 +93,11 @@ internal static class GroupEndpoints
 
     /// <summary>Leave a group</summary>
     /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, GroupRecipe groups) =>
-        await groups.LeaveAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, GroupRecipe groups)
+    {
+        bool hasLeft = await groups.LeaveAsync(command.Name, command.Body.LeaseId);
+        return hasLeft ? TypedResults.NoContent() : new LeaseLost();
+    }
 
     /// <summary>Remove a member</summary>
     /// <remarks>
@@ -105,10 +108,11 @@ internal static class GroupEndpoints
         MemberInQuery member,
         KeyInHeader key,
         GroupRecipe groups
-    ) =>
-        await groups.RemoveAsync(path.Name, member.Name, key.Request)
-            ? TypedResults.NoContent()
-            : new ResourceNotFound($"The group '{path.Name}' has no member '{member.Name}'.");
+    )
+    {
+        bool wasRemoved = await groups.RemoveAsync(path.Name, member.Name, key.Request);
+        return wasRemoved ? TypedResults.NoContent() : new ResourceNotFound($"The group '{path.Name}' has no member '{member.Name}'.");
+    }
 
     /// <summary>Get a member's partition assignment</summary>
     /// <remarks>
@@ -122,8 +126,15 @@ internal static class GroupEndpoints
         Command<AssignmentRequest> command,
         GroupRecipe groups,
         CancellationToken cancellationToken
-    ) =>
-        await groups.AssignAsync(command.Name, command.Body.LeaseId, command.Body.ToRecipe(command.Key), cancellationToken) switch
+    )
+    {
+        AssignmentResult result = await groups.AssignAsync(
+            command.Name,
+            command.Body.LeaseId,
+            command.Body.ToRecipe(command.Key),
+            cancellationToken
+        );
+        return result switch
         {
             AssignmentResult.Assigned assigned => TypedResults.Ok(assigned.ToReply()),
             AssignmentResult.PartitionCountMismatch(var number) => new LimitMismatch(
@@ -132,6 +143,7 @@ internal static class GroupEndpoints
             ),
             _ => new LeaseLost(),
         };
+    }
 
     /// <summary>Get a group's members, or wait for a change</summary>
     /// <remarks>

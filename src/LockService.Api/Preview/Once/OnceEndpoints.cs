@@ -68,7 +68,8 @@ internal static class OnceEndpoints
             Key = command.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await once.GetAsync(command.Name, options, cancellationToken) switch
+        OnceResult result = await once.GetAsync(command.Name, options, cancellationToken);
+        return result switch
         {
             OnceResult.Reader reader => TypedResults.Ok(
                 new OnceReply(command.Name, OnceRole.Reader, new JsonText(reader.Json), reader.Age.ToMilliseconds())
@@ -92,9 +93,8 @@ internal static class OnceEndpoints
     {
         PublishRequest body = command.Body;
         TimeSpan ttl = TimeSpan.FromMilliseconds(body.TtlMs);
-        return await once.PublishAsync(command.Name, body.LeaseId, body.Value.Utf8, ttl, command.Key, cancellationToken)
-            ? TypedResults.NoContent()
-            : new LeaseLost();
+        bool wasPublished = await once.PublishAsync(command.Name, body.LeaseId, body.Value.Utf8, ttl, command.Key, cancellationToken);
+        return wasPublished ? TypedResults.NoContent() : new LeaseLost();
     }
 
     /// <summary>Renew the loader's lease</summary>
@@ -115,8 +115,11 @@ internal static class OnceEndpoints
 
     /// <summary>Release the loader's lease</summary>
     /// <remarks>Gives up without publishing a value. The next waiter becomes the loader.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, OnceRecipe once) =>
-        await once.ReleaseAsync(command.Name, command.Body.LeaseId) ? TypedResults.NoContent() : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, OnceRecipe once)
+    {
+        bool wasReleased = await once.ReleaseAsync(command.Name, command.Body.LeaseId);
+        return wasReleased ? TypedResults.NoContent() : new LeaseLost();
+    }
 
     /// <summary>Invalidate a value</summary>
     /// <remarks>

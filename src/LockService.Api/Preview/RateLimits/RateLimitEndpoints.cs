@@ -80,13 +80,19 @@ internal static class RateLimitEndpoints
         NameInPath path,
         RateLimitRecipe rateLimits,
         CancellationToken cancellationToken
-    ) =>
-        await rateLimits.GetAsync(path.Name, cancellationToken) is { } limit
-            ? TypedResults.Ok(limit.ToReply())
-            : new ResourceNotFound(
+    )
+    {
+        RateLimitState? limit = await rateLimits.GetAsync(path.Name, cancellationToken);
+        if (limit is null)
+        {
+            return new ResourceNotFound(
                 $"The rate limit '{path.Name}' does not exist. A rate limit exists only from its first use until all of its tokens "
                     + "are available again."
             );
+        }
+
+        return TypedResults.Ok(limit.ToReply());
+    }
 
     /// <summary>List rate limits</summary>
     /// <remarks>
