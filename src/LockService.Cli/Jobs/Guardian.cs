@@ -433,8 +433,9 @@ internal sealed unsafe class Guardian
     /// <summary>Sends a signal to those of its recipients that have not received it yet. See <see cref="SignalRelay"/>.</summary>
     private void Forward(ReceivedSignal signal, Func<ProcessEntry, bool> isRecipient)
     {
-        // systemd signals either lockctl alone, or every process of the unit.
-        if (ProcessTree.Read(signal.Sender)?.Name == "systemd")
+        // systemd signals either lockctl alone, or every process of the unit. With hidepid, only its id gives it away.
+        ProcessEntry? sender = ProcessTree.Read(signal.Sender);
+        if (sender?.Name == "systemd" || (sender is null && signal.Sender == 1))
         {
             return;
         }
