@@ -59,7 +59,12 @@ internal static class Program
 
         if (arguments is [Guardian.Command, .. var job])
         {
-            return OperatingSystem.IsWindows() ? WindowsJob.RunGuardian(job[0], job[1..]) : Guardian.Run(job);
+            if (OperatingSystem.IsWindows())
+            {
+                return WindowsJob.RunGuardian(job[0], job[1..]);
+            }
+
+            return Guardian.Run(job);
         }
 
         if (OperatingSystem.IsWindows())

@@ -44,14 +44,18 @@ internal static class BackupCommands
     {
         var file = new Argument<string>("file") { Description = "The backup file." };
         var command = new CliCommand(name, description, example) { file };
-        Array.ForEach(options, command.Add);
+        foreach (Option option in options)
+        {
+            command.Add(option);
+        }
+
         command.SetAction(
             (parsed, _) =>
                 ServiceProgram.RunAsync([
                     name,
                     parsed.GetRequiredValue(file),
                     .. options.SelectMany(option => ArgumentsOf(option, parsed)),
-                    .. parsed.GetValue(CommonOptions.Json) ? [CommonOptions.Json.Name] : Array.Empty<string>(),
+                    .. ArgumentsOf(CommonOptions.Json, parsed),
                 ])
         );
         return command;

@@ -35,7 +35,8 @@ internal sealed class CommandContext(ParseResult parsed, LockServiceClient clien
     /// <summary>Prints the whole response with <c>--json</c>, and otherwise the text, if there is one.</summary>
     internal void Print<T>(T response, string? text = null)
     {
-        if ((IsJson ? Row.Of(response).Json : text) is { } line)
+        string? line = IsJson ? Row.Of(response).Json : text;
+        if (line is not null)
         {
             StandardOutput.WriteLine(line);
         }

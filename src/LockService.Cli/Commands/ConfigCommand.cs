@@ -28,10 +28,17 @@ internal static class ConfigCommand
             async context =>
             {
                 string key = context.Get(s_key);
-                ConfigBody body = context.Get(version) is { } number
-                    ? await context.Client.Configuration.GetVersionAsync(key, number)
-                        ?? throw CommandContext.NotFound($"There is no version {number} of the key '{key}'.")
-                    : await context.Client.Configuration.GetAsync(key) ?? throw NotFound(context);
+                ConfigBody body;
+                if (context.Get(version) is { } number)
+                {
+                    body = await context.Client.Configuration.GetVersionAsync(key, number)
+                        ?? throw CommandContext.NotFound($"There is no version {number} of the key '{key}'.");
+                }
+                else
+                {
+                    body = await context.Client.Configuration.GetAsync(key) ?? throw NotFound(context);
+                }
+
                 StandardOutput.Write(body.Bytes);
             }
         );
@@ -48,14 +55,27 @@ internal static class ConfigCommand
         return new CliCommand("put", "Set a key's value.", "lockctl config put app app.json") { s_key, file, comment }.Writes(
             async context =>
             {
-                await using Stream input = context.Get(file) == "-" ? Console.OpenStandardInput() : File.OpenRead(context.Get(file));
+                await using Stream input = OpenInput(context.Get(file));
                 using var body = new MemoryStream();
                 await input.CopyToAsync(body);
-                context.Print(
-                    (await context.Client.Configuration.TryPutAsync(context.Get(s_key), body.ToArray(), comment: context.Get(comment)))!
+                ConfigReply? written = await context.Client.Configuration.TryPutAsync(
+                    context.Get(s_key),
+                    body.ToArray(),
+                    comment: context.Get(comment)
                 );
+                context.Print(written!);
             }
         );
+    }
+
+    private static Stream OpenInput(string file)
+    {
+        if (file == "-")
+        {
+            return Console.OpenStandardInput();
+        }
+
+        return File.OpenRead(file);
     }
 
     private static CliCommand History() =>
@@ -74,22 +94,26 @@ internal static class ConfigCommand
             version,
             CommonOptions.Reason,
         }.Writes(async context =>
-            context.Print(
-                await context.Client.Configuration.RollBackAsync(
-                    context.Get(s_key),
-                    context.Get(version),
-                    context.Get(CommonOptions.Reason)
-                )
-            )
-        );
+        {
+            ConfigReply written = await context.Client.Configuration.RollBackAsync(
+                context.Get(s_key),
+                context.Get(version),
+                context.Get(CommonOptions.Reason)
+            );
+            context.Print(written);
+        });
     }
 
     private static CliCommand Delete() =>
         new CliCommand("delete", "Delete a key and its history.", "lockctl config delete app") { s_key, CommonOptions.Reason }.Writes(
             async context =>
-                await context.Client.Configuration.RemoveAsync(context.Get(s_key), context.Get(CommonOptions.Reason))
-                    ? 0
-                    : throw NotFound(context)
+            {
+                bool existed = await context.Client.Configuration.RemoveAsync(context.Get(s_key), context.Get(CommonOptions.Reason));
+                if (!existed)
+                {
+                    throw NotFound(context);
+                }
+            }
         );
 
     private static LockServiceException NotFound(CommandContext context) =>

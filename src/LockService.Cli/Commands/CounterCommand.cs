@@ -77,8 +77,13 @@ internal static class CounterCommand
 
     private static CliCommand Delete() =>
         new CliCommand("delete", "Delete a counter.", "lockctl counter delete builds") { s_name }.Writes(async context =>
-            await context.Client.Counters.RemoveAsync(context.Get(s_name)) ? 0 : throw NotFound(context)
-        );
+        {
+            bool existed = await context.Client.Counters.RemoveAsync(context.Get(s_name));
+            if (!existed)
+            {
+                throw NotFound(context);
+            }
+        });
 
     private static Client.LockServiceException NotFound(CommandContext context) =>
         CommandContext.NotFound($"There is no counter '{context.Get(s_name)}'.");

@@ -59,7 +59,11 @@ internal static class ElectionCommand
                 context,
                 name,
                 stop => context.Client.Elections.TryCampaignAsync(name, options, stop),
-                async stop => (await context.Client.Elections.GetAsync(name, stop)).Leader is { } leader ? [leader.Candidate] : []
+                async stop =>
+                {
+                    ElectionReply election = await context.Client.Elections.GetAsync(name, stop);
+                    return election.Leader is { } leader ? [leader.Candidate] : [];
+                }
             );
         });
     }

@@ -29,9 +29,16 @@ internal static class GroupCommand
             member,
             CommonOptions.Reason,
         }.Writes(async context =>
-            await context.Client.Groups.RemoveAsync(context.Get(group), context.Get(member), context.Get(CommonOptions.Reason))
-                ? 0
-                : throw CommandContext.NotFound($"The group '{context.Get(group)}' has no member '{context.Get(member)}'.")
-        );
+        {
+            bool existed = await context.Client.Groups.RemoveAsync(
+                context.Get(group),
+                context.Get(member),
+                context.Get(CommonOptions.Reason)
+            );
+            if (!existed)
+            {
+                throw CommandContext.NotFound($"The group '{context.Get(group)}' has no member '{context.Get(member)}'.");
+            }
+        });
     }
 }

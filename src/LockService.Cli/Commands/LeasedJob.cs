@@ -36,7 +36,8 @@ internal static class LeasedJob
             await using THandle? held = await acquiring;
             if (held is null)
             {
-                ErrorOutput.Write($"could not acquire {name}{await Holders.DescribeAsync(holders, signals.Stop)}.");
+                string heldBy = await Holders.DescribeAsync(holders, signals.Stop);
+                ErrorOutput.Write($"could not acquire {name}{heldBy}.");
                 return ExitCodes.TryAgain;
             }
 
@@ -80,7 +81,13 @@ internal static class LeasedJob
 
         Task<string> describing = describeHolders();
         await Task.WhenAny(acquiring, describing);
-        if (!await CompletesWithinAsync(acquiring, s_grantLatency) && await describing is { Length: > 0 } heldBy)
+        if (await CompletesWithinAsync(acquiring, s_grantLatency))
+        {
+            return;
+        }
+
+        string heldBy = await describing;
+        if (heldBy.Length > 0)
         {
             ErrorOutput.Write($"waiting for {name}{heldBy}.");
         }

@@ -100,9 +100,9 @@ internal static class LockCommand
                     LeaseId = context.Get(s_leaseId),
                     TtlMs = (long?)context.Get(ttl).IfGiven?.TotalMilliseconds,
                 };
-                context.Print(
-                    await context.Client.Calls.SendAsync<LeaseReply>(Call.Idempotent(PathOf(context, "renew"), request), default)
-                );
+                Call call = Call.Idempotent(PathOf(context, "renew"), request);
+                LeaseReply lease = await context.Client.Calls.SendAsync<LeaseReply>(call, default);
+                context.Print(lease);
             }
         );
     }
@@ -114,7 +114,8 @@ internal static class LockCommand
             async context =>
             {
                 Call call = Call.EndLease(PathOf(context, "release"), new ReleaseRequest { LeaseId = context.Get(s_leaseId) });
-                (await context.Client.Calls.SendAsync(call, default)).ThrowIfFailed();
+                CallResult result = await context.Client.Calls.SendAsync(call, default);
+                result.ThrowIfFailed();
             }
         );
     }

@@ -58,16 +58,27 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         if (held is not null && !CounterMayHaveExpired())
         {
             // Adding 0 checks the permission and reserves the space. Otherwise every machine could run the job and fail to record it.
-            return await IncrementAsync(0, signals.Stop) > 0 ? AlreadyDone() : await RunAndRecordAsync(held, signals);
+            long successes = await IncrementAsync(0, signals.Stop);
+            if (successes > 0)
+            {
+                return ReportAlreadyDone();
+            }
+
+            return await RunAndRecordAsync(held, signals);
         }
 
         // The holder may be a machine that only checks the counter, or that runs the next period's job.
         if (await context.Client.Counters.GetAsync(Counter, signals.Stop) is { Value: > 0 })
         {
-            return AlreadyDone();
+            return ReportAlreadyDone();
         }
 
-        string heldBy = held is null ? await Holders.DescribeAsync(holders, signals.Stop) : "";
+        string heldBy = "";
+        if (held is null)
+        {
+            heldBy = await Holders.DescribeAsync(holders, signals.Stop);
+        }
+
         ErrorOutput.Write($"could not acquire {name} in time for {_current}{heldBy}.");
         return ExitCodes.TryAgain;
     }
@@ -104,7 +115,7 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         string.CompareOrdinal(period.NameAt(TimeProvider.System.GetUtcNow() - CounterTtl, TimeZoneInfo.Local), _current) >= 0;
 
     /// <summary>Prints only at a terminal, because cron mails any output.</summary>
-    private int AlreadyDone()
+    private int ReportAlreadyDone()
     {
         if (!Console.IsErrorRedirected)
         {

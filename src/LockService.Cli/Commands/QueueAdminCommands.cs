@@ -132,10 +132,13 @@ internal static class QueueAdminCommands
             s_queue,
             CommonOptions.Reason,
         }.Writes(async context =>
-            await context.Client.Queues.RemoveAsync(context.Get(s_queue), context.Get(CommonOptions.Reason))
-                ? 0
-                : throw CommandContext.NotFound($"There is no queue '{context.Get(s_queue)}'.")
-        );
+        {
+            bool existed = await context.Client.Queues.RemoveAsync(context.Get(s_queue), context.Get(CommonOptions.Reason));
+            if (!existed)
+            {
+                throw CommandContext.NotFound($"There is no queue '{context.Get(s_queue)}'.");
+            }
+        });
 
     private static Row RowOf(QueueMessageReply message) =>
         Row.Of(

@@ -37,7 +37,11 @@ internal static class QueueCommand
             ReadCommands.Get(ResourceKind.Queues, "emails"),
             ReadCommands.List(ResourceKind.Queues, "List queues."),
         };
-        Array.ForEach(QueueAdminCommands.Create(), command.Add);
+        foreach (Command verb in QueueAdminCommands.Create())
+        {
+            command.Add(verb);
+        }
+
         return command;
     }
 
@@ -71,7 +75,12 @@ internal static class QueueCommand
         };
         return command.Writes(async context =>
         {
-            string text = context.Get(body) == "-" ? await Console.In.ReadToEndAsync() : context.Get(body);
+            string text = context.Get(body);
+            if (text == "-")
+            {
+                text = await Console.In.ReadToEndAsync();
+            }
+
             var request = new EnqueueRequest
             {
                 Body = CommonOptions.ParseJson(context.Get(asText) ? $"\"{JsonEncodedText.Encode(text)}\"" : text, "The body"),
@@ -292,8 +301,11 @@ internal static class QueueCommand
         };
 
     /// <summary>Acknowledges or returns one message. There may be no response body, because a retry can find the lease already ended.</summary>
-    private static async Task SettleAsync<TRequest>(CommandContext context, string action, TRequest request) =>
-        (await context.Client.Calls.SendAsync(Call.EndLease(PathOf(context, action), request), default)).ThrowIfFailed();
+    private static async Task SettleAsync<TRequest>(CommandContext context, string action, TRequest request)
+    {
+        CallResult result = await context.Client.Calls.SendAsync(Call.EndLease(PathOf(context, action), request), default);
+        result.ThrowIfFailed();
+    }
 
     private static string PathOf(CommandContext context, string action) => $"{ResourcePath.Of("queues", context.Get(s_queue))}/{action}";
 

@@ -51,7 +51,11 @@ internal static class SemaphoreCommand
                 context,
                 name,
                 stop => context.Client.Semaphores.TryAcquireAsync(name, options, stop),
-                async stop => (await context.Client.Semaphores.GetAsync(name, stop))?.Holders.Select(holder => holder.Owner) ?? []
+                async stop =>
+                {
+                    SemaphoreReply? semaphore = await context.Client.Semaphores.GetAsync(name, stop);
+                    return semaphore?.Holders.Select(holder => holder.Owner) ?? [];
+                }
             );
         });
     }
@@ -68,9 +72,10 @@ internal static class SemaphoreCommand
             s_name,
             limit,
         }.Writes(async context =>
-            context.Print(
-                await context.Client.Semaphores.SetAsync(context.Get(s_name), new SetSemaphoreRequest { Limit = context.Get(limit) })
-            )
-        );
+        {
+            var request = new SetSemaphoreRequest { Limit = context.Get(limit) };
+            SemaphoreReply semaphore = await context.Client.Semaphores.SetAsync(context.Get(s_name), request);
+            context.Print(semaphore);
+        });
     }
 }

@@ -23,7 +23,12 @@ internal static class ServiceProgram
             return ExitCodes.ProgramNotFound;
         }
 
-        return OperatingSystem.IsWindows() ? await RunAsync(program, arguments) : Posix.Exec(program, [s_program, .. arguments]);
+        if (OperatingSystem.IsWindows())
+        {
+            return await RunAsync(program, arguments);
+        }
+
+        return Posix.Exec(program, [s_program, .. arguments]);
     }
 
     private static string? Find() =>

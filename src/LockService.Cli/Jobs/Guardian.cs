@@ -102,7 +102,12 @@ internal sealed unsafe class Guardian
         }
 
         var guardian = new Guardian(channel);
-        JobResult result = guardian.Start(command, blocked) ?? guardian.Supervise();
+        JobResult result = guardian.Start(command, blocked);
+        if (result.State == JobState.Running)
+        {
+            result = guardian.Supervise();
+        }
+
         guardian.Report(result);
         return result.ExitCode;
     }
@@ -145,8 +150,8 @@ internal sealed unsafe class Guardian
         return program.Contains('/', StringComparison.Ordinal) ? "no such file" : "command not found";
     }
 
-    /// <returns>Null if the job is running.</returns>
-    private JobResult? Start(byte[][] command, SignalSet blocked)
+    /// <returns>The final result, unless its state is <see cref="JobState.Running"/>.</returns>
+    private JobResult Start(byte[][] command, SignalSet blocked)
     {
         do
         {
@@ -188,7 +193,7 @@ internal sealed unsafe class Guardian
         }
 
         Report(new(JobState.Running, 0));
-        return null;
+        return new(JobState.Running, 0);
     }
 
     private JobResult Supervise()
@@ -247,7 +252,8 @@ internal sealed unsafe class Guardian
                 continue;
             }
 
-            futileKills = SignalSurvivors(Posix.Kill) ? 0 : futileKills + 1;
+            bool killedAny = SignalSurvivors(Posix.Kill);
+            futileKills = killedAny ? 0 : futileKills + 1;
             next = futileKills < ProcessTree.MaxFutileKills ? now + (ProcessTree.KillIntervalMs * 1_000_000) : long.MaxValue;
             if (futileKills >= ProcessTree.MaxFutileKills && _isLost)
             {
@@ -455,7 +461,8 @@ internal sealed unsafe class Guardian
         List<string> names = [];
         if (ProcessTree.IsAvailable)
         {
-            names.AddRange(ProcessTree.Signal(FindSurvivors(), signal).Select(process => process.Name));
+            List<ProcessEntry> signalled = ProcessTree.Signal(FindSurvivors(), signal);
+            names.AddRange(signalled.Select(process => process.Name));
         }
         else if (SignalGroup(signal) == 0)
         {

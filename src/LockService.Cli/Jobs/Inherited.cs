@@ -34,10 +34,11 @@ internal static unsafe partial class Inherited
     /// </summary>
     internal static void ReserveClosedStreams()
     {
-        int descriptor;
-        while ((descriptor = Posix.OpenForReading("/dev/null")) is >= 0 and <= 2)
+        int descriptor = Posix.OpenForReading("/dev/null");
+        while (descriptor is >= 0 and <= 2)
         {
             Posix.CloseOnExec(descriptor);
+            descriptor = Posix.OpenForReading("/dev/null");
         }
 
         Posix.Close(descriptor);

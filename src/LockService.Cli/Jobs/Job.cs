@@ -50,14 +50,22 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
 
     /// <summary>Runs the job until all its processes except daemons have exited, or the lease is lost.</summary>
     /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
-    internal Task<JobResult> RunAsync(Signals? signals) =>
-        OperatingSystem.IsWindows() ? WindowsJob.RunAsync(this, signals) : new PosixJob(this, signals).RunAsync();
+    internal Task<JobResult> RunAsync(Signals? signals)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return WindowsJob.RunAsync(this, signals);
+        }
+
+        return new PosixJob(this, signals).RunAsync();
+    }
 
     /// <summary>Reports the job's deadline regularly, and at once when the lease is lost, until the job has ended.</summary>
     internal async Task TrackDeadlineAsync(Task ended, Action<JobDeadline> report)
     {
         TimeSpan interval = Durations.Min(ttl / 12, s_maxUpdateInterval);
         JobDeadline? cancelled = null;
+        Task first;
         do
         {
             bool isHeld = lease.IsHeld;
@@ -69,10 +77,9 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
             }
 
             report(cancelled ?? deadline);
-        } while (
-            await Task.WhenAny(ended, Task.Delay(interval, TimeProvider.System, lease.IsHeld ? lease.Lost : CancellationToken.None))
-            != ended
-        );
+            CancellationToken lost = lease.IsHeld ? lease.Lost : CancellationToken.None;
+            first = await Task.WhenAny(ended, Task.Delay(interval, TimeProvider.System, lost));
+        } while (first != ended);
     }
 
     /// <summary>Writes <see cref="Input"/> and closes the pipe.</summary>

@@ -190,7 +190,8 @@ internal static unsafe partial class Posix
     internal static bool IsIgnored(int signal)
     {
         nint* action = stackalloc nint[Opaque / sizeof(nint)];
-        return ChangeAction(signal, null, action) == 0 && action[0] == IgnoreHandler;
+        int result = ChangeAction(signal, null, action);
+        return result == 0 && action[0] == IgnoreHandler;
     }
 
     internal static void Ignore(int signal) => SetHandler(signal, IgnoreHandler);
@@ -202,9 +203,12 @@ internal static unsafe partial class Posix
     internal static (int First, int Second) CreateSocketPair()
     {
         int* ends = stackalloc int[2];
-        return SocketPair(UnixDomain, StreamSocket, 0, ends) == 0
-            ? (ends[0], ends[1])
-            : throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        if (SocketPair(UnixDomain, StreamSocket, 0, ends) != 0)
+        {
+            throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        }
+
+        return (ends[0], ends[1]);
     }
 
     internal static void CloseOnExec(int descriptor) => ControlDescriptor(descriptor, s_closeOnExecRequest);

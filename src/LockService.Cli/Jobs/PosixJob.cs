@@ -61,18 +61,33 @@ internal sealed class PosixJob(Job job, Signals? signals)
             s_spawnLock.Release();
         }
 
-        GuardianReport? report = await (_sharesGroup ? RunInCallersGroupAsync(signals!) : RunInOwnGroupAsync());
+        GuardianReport? report;
+        if (_sharesGroup)
+        {
+            report = await RunInCallersGroupAsync(signals!);
+        }
+        else
+        {
+            report = await RunInOwnGroupAsync();
+        }
+
         signals?.ForwardTo(null);
         Posix.Reap(_guardian, wait: true, out int guardianExitCode);
         s_guardians.TryRemove(new(_guardian, this));
         if (report is not var (result, signal, mainProcess, _))
         {
-            return job.Lease.IsHeld ? Job.GuardianFailed($"It exited with code {guardianExitCode}.") : new(JobState.Ended, ExitCodes.Lost);
+            if (job.Lease.IsHeld)
+            {
+                return Job.GuardianFailed($"It exited with code {guardianExitCode}.");
+            }
+
+            return new(JobState.Ended, ExitCodes.Lost);
         }
 
         if (result.State == JobState.Running)
         {
-            result = new(await KillOrphansAsync(mainProcess), ExitCodes.Signal + Posix.Kill);
+            JobState state = await KillOrphansAsync(mainProcess);
+            result = new(state, ExitCodes.Signal + Posix.Kill);
         }
 
         bool wasStopped = _wasKilledOverdue || result.ExitCode is ExitCodes.Lost or ExitCodes.Signal + Posix.Kill;
@@ -81,10 +96,14 @@ internal sealed class PosixJob(Job job, Signals? signals)
             return result with { ExitCode = ExitCodes.Lost };
         }
 
+        if (signals is not null)
+        {
+            signal = Signals.Received ?? signal;
+        }
+
         bool failsIfSignalled = job.FailsIfSignalled || (_leftWorkBeforeSignal && result.ExitCode == 0);
 
         // A shell ends its script or loop after Ctrl-C only if the command dies of SIGINT, as flock does whatever its job returns.
-        signal = signals is null ? signal : Signals.Received ?? signal;
         bool isInterrupted = signal == Posix.Interrupt || (signal != 0 && failsIfSignalled);
         return isInterrupted ? result with { ExitCode = ExitCodes.Signal + signal } : result;
     }
@@ -122,7 +141,12 @@ internal sealed class PosixJob(Job job, Signals? signals)
             .. Inherited.Variables.Where(variable => !job.Environment.ContainsKey(Encoding.UTF8.GetString(variable).Split('=')[0])),
             .. Posix.Encode(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
         ];
-        AnonymousPipeServerStream? input = job.Input is null ? null : new(PipeDirection.Out);
+        AnonymousPipeServerStream? input = null;
+        if (job.Input is not null)
+        {
+            input = new(PipeDirection.Out);
+        }
+
         (_channel, int guardiansEnd) = Posix.CreateSocketPair();
         Posix.CloseOnExec(_channel);
         _guardian = Posix.Spawn(
@@ -289,13 +313,15 @@ internal sealed class PosixJob(Job job, Signals? signals)
             int futileKills = 0;
             while (futileKills < ProcessTree.MaxFutileKills)
             {
-                List<ProcessEntry> killed = ProcessTree.Signal(await TraceJobAsync(sessions), Posix.Kill);
+                List<ProcessEntry> orphans = await TraceJobAsync(sessions);
+                List<ProcessEntry> killed = ProcessTree.Signal(orphans, Posix.Kill);
                 futileKills = killed.Count > 0 ? 0 : futileKills + 1;
                 await Task.Delay(TimeSpan.FromMilliseconds(ProcessTree.KillIntervalMs), TimeProvider.System);
                 await ReapOrphansAsync();
             }
 
-            state = (await TraceJobAsync(sessions)).Count > 0 ? JobState.BeyondReach : JobState.Ended;
+            List<ProcessEntry> survivors = await TraceJobAsync(sessions);
+            state = survivors.Count > 0 ? JobState.BeyondReach : JobState.Ended;
         }
         else
         {

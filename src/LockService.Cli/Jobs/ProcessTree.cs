@@ -60,17 +60,34 @@ internal static class ProcessTree
     }
 
     /// <summary>Sends a signal to each process, and returns those that received it.</summary>
-    internal static List<ProcessEntry> Signal(List<ProcessEntry> processes, int signal) =>
-        processes.FindAll(process => Posix.Signal(process.Id, signal) == 0);
+    internal static List<ProcessEntry> Signal(List<ProcessEntry> processes, int signal)
+    {
+        List<ProcessEntry> signalled = [];
+        foreach (ProcessEntry process in processes)
+        {
+            if (Posix.Signal(process.Id, signal) == 0)
+            {
+                signalled.Add(process);
+            }
+        }
+
+        return signalled;
+    }
 
     /// <returns>Null if the process has exited, or is hidden.</returns>
     internal static ProcessEntry? Read(int process) => ParseStat(process, ReadStat(process));
 
     /// <summary>Reads the signals that were sent to a process which blocks them. Empty if the process does not exist.</summary>
-    internal static SignalSet PendingSignals(int process) =>
-        ReadText($"/proc/{process}/status").Split("\nShdPnd:") is [_, var rest]
-            ? new(ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture))
-            : default;
+    internal static SignalSet PendingSignals(int process)
+    {
+        string status = ReadText($"/proc/{process}/status");
+        if (status.Split("\nShdPnd:") is not [_, var rest])
+        {
+            return default;
+        }
+
+        return new(ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+    }
 
     private static ProcessEntry? ParseStat(int process, string stat)
     {

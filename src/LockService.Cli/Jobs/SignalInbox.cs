@@ -9,18 +9,40 @@ internal sealed partial class SignalInbox(SignalSet signals)
     private const int CloseOnExec = 0x80000;
 
     /// <summary>A descriptor that is readable while a signal is waiting; -1 on macOS.</summary>
-    internal int Descriptor { get; } = ProcessTree.IsAvailable ? OpenDescriptor(-1, signals, CloseOnExec) : -1;
+    internal int Descriptor { get; } = OpenIfAvailable(signals);
 
     /// <returns>Null if no signal is waiting.</returns>
     internal ReceivedSignal? Take()
     {
         if (Descriptor >= 0)
         {
-            return Posix.IsReady(Descriptor, Posix.PollReadable) && Posix.TryReceive(Descriptor, out ReceivedSignal signal) ? signal : null;
+            if (!Posix.IsReady(Descriptor, Posix.PollReadable))
+            {
+                return null;
+            }
+
+            bool isReceived = Posix.TryReceive(Descriptor, out ReceivedSignal signal);
+            return isReceived ? signal : null;
         }
 
         ReadPending(out SignalSet pending);
-        return (pending.Bits & signals.Bits) != 0 && Accept(signals, out int number) == 0 ? new ReceivedSignal(number, 0, 0, 0) : null;
+        if ((pending.Bits & signals.Bits) == 0)
+        {
+            return null;
+        }
+
+        int error = Accept(signals, out int number);
+        return error == 0 ? new ReceivedSignal(number, 0, 0, 0) : null;
+    }
+
+    private static int OpenIfAvailable(SignalSet signals)
+    {
+        if (!ProcessTree.IsAvailable)
+        {
+            return -1;
+        }
+
+        return OpenDescriptor(-1, signals, CloseOnExec);
     }
 
     [LibraryImport("libc", EntryPoint = "signalfd")]

@@ -54,7 +54,8 @@ internal sealed class SignalRelay : IDisposable
     {
         lock (_gate)
         {
-            if (_waiting.Add(signal) && _waiting.Count == 1)
+            bool isNew = _waiting.Add(signal);
+            if (isNew && _waiting.Count == 1)
             {
                 _ = FlushSoonAsync();
             }
@@ -131,7 +132,14 @@ internal sealed class SignalRelay : IDisposable
             SignalSet witnessed = ProcessTree.PendingSignals(used);
             foreach (int signal in _waiting)
             {
-                _ = witnessed.Contains(signal) ? Posix.QueueSignal(_guardian, signal) : Posix.Signal(_guardian, signal);
+                if (witnessed.Contains(signal))
+                {
+                    _ = Posix.QueueSignal(_guardian, signal);
+                }
+                else
+                {
+                    Posix.Signal(_guardian, signal);
+                }
             }
 
             _waiting.Clear();

@@ -21,7 +21,7 @@ internal sealed class Signals : IDisposable
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly PosixSignalRegistration[] _registrations;
+    private readonly List<PosixSignalRegistration> _registrations = [];
     private volatile Action<int>? _forward;
     private bool _isDisposed;
 
@@ -33,14 +33,16 @@ internal sealed class Signals : IDisposable
             Posix.RestoreDefault(Posix.Child);
         }
 
-        _registrations =
-        [
-            .. Forwarded.Select(number => PosixSignalRegistration.Create(s_names.GetValueOrDefault(number, (PosixSignal)number), context =>
-                {
-                    context.Cancel = true;
-                    Take(number);
-                })),
-        ];
+        foreach (int number in Forwarded)
+        {
+            PosixSignal name = s_names.GetValueOrDefault(number, (PosixSignal)number);
+            var registration = PosixSignalRegistration.Create(name, context =>
+            {
+                context.Cancel = true;
+                Take(number);
+            });
+            _registrations.Add(registration);
+        }
     }
 
     /// <summary>The numbers of the handled signals. A signal that the caller ignores, as <c>nohup</c> does, stays ignored for the job too.</summary>

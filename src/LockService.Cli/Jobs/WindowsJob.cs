@@ -67,7 +67,12 @@ internal static class WindowsJob
             JobObject.KillDescendantsAtExit();
             using var memory = MemoryMappedFile.OpenExisting(DeadlineName(name));
             using MemoryMappedViewAccessor deadline = memory.CreateViewAccessor();
-            return signals.Stop.IsCancellationRequested ? signals.ExitCode : RunUntil(deadline, command);
+            if (signals.Stop.IsCancellationRequested)
+            {
+                return signals.ExitCode;
+            }
+
+            return RunUntil(deadline, command);
         }
         catch (Win32Exception e)
         {

@@ -24,7 +24,13 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
     )
     {
         string text = $"{formatter(state, exception)} {exception?.Message}".TrimEnd();
-        if (IsEnabled(logLevel) && Interlocked.Exchange(ref _last, text) != text)
+        if (!IsEnabled(logLevel))
+        {
+            return;
+        }
+
+        string? previous = Interlocked.Exchange(ref _last, text);
+        if (previous != text)
         {
             Write(text);
         }

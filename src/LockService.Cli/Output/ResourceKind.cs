@@ -58,7 +58,11 @@ internal sealed record ResourceKind(
             "semaphore",
             ["semaphore", "available", "limit", "held by", "waiting"],
             (client, prefix, isOneLevel) => RowsOf(client.Semaphores.ListAsync(prefix), isOneLevel, RowOf),
-            async (client, name) => await client.Semaphores.GetAsync(name) is { } semaphore ? RowOf(semaphore) : null,
+            async (client, name) =>
+            {
+                SemaphoreReply? semaphore = await client.Semaphores.GetAsync(name);
+                return semaphore is null ? null : RowOf(semaphore);
+            },
             (client, name) =>
                 client
                     .Semaphores.WatchAsync(name)
@@ -102,7 +106,11 @@ internal sealed record ResourceKind(
             "queue",
             ["queue", "ready", "delayed", "leased", "dead", "oldest", "state"],
             (client, prefix, isOneLevel) => RowsOf(client.Queues.ListAsync(prefix), isOneLevel, RowOf),
-            async (client, name) => await client.Queues.GetAsync(name) is { } queue ? RowOf(queue) : null
+            async (client, name) =>
+            {
+                QueueReply? queue = await client.Queues.GetAsync(name);
+                return queue is null ? null : RowOf(queue);
+            }
         );
 
     internal static ResourceKind Counters { get; } =
@@ -110,7 +118,11 @@ internal sealed record ResourceKind(
             "counter",
             ["counter", "value", "modified", "expires in"],
             (client, prefix, isOneLevel) => RowsOf(client.Counters.ListAsync(prefix), isOneLevel, RowOf),
-            async (client, name) => await client.Counters.GetAsync(name) is { } counter ? RowOf(counter) : null
+            async (client, name) =>
+            {
+                CounterReply? counter = await client.Counters.GetAsync(name);
+                return counter is null ? null : RowOf(counter);
+            }
         );
 
     internal static ResourceKind RateLimits { get; } =
@@ -118,7 +130,11 @@ internal sealed record ResourceKind(
             "rate-limit",
             ["rate limit", "remaining", "burst", "full in"],
             (client, prefix, isOneLevel) => RowsOf(client.RateLimits.ListAsync(prefix), isOneLevel, RowOf),
-            async (client, name) => await client.RateLimits.GetAsync(name) is { } limit ? RowOf(limit) : null
+            async (client, name) =>
+            {
+                RateLimitReply? limit = await client.RateLimits.GetAsync(name);
+                return limit is null ? null : RowOf(limit);
+            }
         );
 
     internal static ResourceKind Config { get; } =
@@ -127,7 +143,10 @@ internal sealed record ResourceKind(
             ["key", "version", "bytes", "type", "modified", "by"],
             (client, prefix, isOneLevel) => RowsOf(client.Configuration.ListAsync(prefix), isOneLevel, RowOf),
             async (client, name) =>
-                await client.Configuration.ListAsync(name).FirstOrDefaultAsync(item => item.Key == name) is { } found ? RowOf(found) : null
+            {
+                ConfigItem? found = await client.Configuration.ListAsync(name).FirstOrDefaultAsync(item => item.Key == name);
+                return found is null ? null : RowOf(found);
+            }
         );
 
     internal static string[] VersionColumns => ["version", "bytes", "modified", "by", "comment"];
@@ -173,15 +192,17 @@ internal sealed record ResourceKind(
 
     /// <summary>With <c>--one-level</c>, all names below one prefix become a single row.</summary>
     private static IAsyncEnumerable<Row> RowsOf<T>(ResourceList<T> list, bool isOneLevel, Func<T, Row> rowOf)
-        where T : class =>
-        isOneLevel
-            ? list.OneLevelAsync()
-                .Select(entry =>
-                    entry.Item is { } item
-                        ? rowOf(item)
-                        : new Row($"{{\"prefix\":\"{JsonEncodedText.Encode(entry.Prefix!)}\"}}", [entry.Prefix!])
-                )
-            : list.Select(rowOf);
+        where T : class
+    {
+        if (!isOneLevel)
+        {
+            return list.Select(rowOf);
+        }
+
+        return list.OneLevelAsync().Select(entry => entry.Item is { } item ? rowOf(item) : RowOfPrefix(entry.Prefix!));
+    }
+
+    private static Row RowOfPrefix(string prefix) => new($"{{\"prefix\":\"{JsonEncodedText.Encode(prefix)}\"}}", [prefix]);
 
     private static Row RowOf(SemaphoreReply semaphore) =>
         Row.Of(

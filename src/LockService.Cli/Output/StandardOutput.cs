@@ -43,7 +43,16 @@ internal static unsafe partial class StandardOutput
         {
             fixed (byte* start = bytes)
             {
-                int written = OperatingSystem.IsWindows() ? WriteOnWindows(start, bytes.Length) : WriteOnPosix(start, bytes.Length);
+                int written;
+                if (OperatingSystem.IsWindows())
+                {
+                    written = WriteOnWindows(start, bytes.Length);
+                }
+                else
+                {
+                    written = WriteOnPosix(start, bytes.Length);
+                }
+
                 bytes = bytes[written..];
             }
         }
