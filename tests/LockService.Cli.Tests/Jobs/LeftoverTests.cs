@@ -23,6 +23,7 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
         END
         echo '$| = 1; $SIG{TERM} = sub { print "terminated\n" }; open F, ">ready"; sleep 1 while 1' > stubborn
         chmod +x bin/job
+        freeze() { kill -STOP $1; until ps -o stat= $1 | grep -q T; do sleep 0.02; done; }
         check() { echo "exit $1"; for name in daemon work; do if [ -e /proc/$(< $name.pid)/cwd ]; then echo "$name runs"; fi; done; }
         """;
 
@@ -89,8 +90,8 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
         string[] faults =
         [
             "lockctl lock force-release $NAME",
-            "kill -STOP $(< guardian.pid); lockctl lock force-release $NAME",
-            "kill -STOP $!; kill -KILL $(< work.pid); lockctl lock acquire $NAME --wait forever; kill -CONT $!",
+            "freeze $(< guardian.pid); lockctl lock force-release $NAME",
+            "freeze $!; kill -KILL $(< work.pid); lockctl lock acquire $NAME --wait forever; kill -CONT $!",
         ];
 
         string[] results = await Task.WhenAll(
