@@ -1,12 +1,13 @@
 using System.IO.Compression;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Integration.Tests.Interop;
 
-/// <summary>Tests the client's NuGet package as an outside project consumes it, from a local package feed.</summary>
-public sealed class DotnetPackageTests : IDisposable
+/// <summary>Tests the NuGet packages as an outside project consumes them, from a local package feed.</summary>
+public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<DotnetPackages>, IDisposable
 {
     private const string Project = """
         <Project Sdk="Microsoft.NET.Sdk">
@@ -16,7 +17,6 @@ public sealed class DotnetPackageTests : IDisposable
             <!-- Self-contained, so that it runs on the .NET 8 runtime even if that is not installed. -->
             <SelfContained>true</SelfContained>
             <ImplicitUsings>enable</ImplicitUsings>
-            <RestoreAdditionalProjectSources>packages</RestoreAdditionalProjectSources>
           </PropertyGroup>
           <ItemGroup>
             <PackageReference Include="LockService.Client" Version="*" />
@@ -31,7 +31,6 @@ public sealed class DotnetPackageTests : IDisposable
             <TargetFramework>net10.0</TargetFramework>
             <ImplicitUsings>enable</ImplicitUsings>
             <InvariantGlobalization>true</InvariantGlobalization>
-            <RestoreAdditionalProjectSources>packages</RestoreAdditionalProjectSources>
           </PropertyGroup>
           <ItemGroup>
             <PackageReference Include="LockService.TestHost" Version="*" />
@@ -47,23 +46,34 @@ public sealed class DotnetPackageTests : IDisposable
     [Trait("Category", "Long")]
     public async Task Readme_example_holds_a_lock_in_a_new_NET_8_project()
     {
-        await PackAsync("dotnet");
-        Assert.Equal(2, Directory.GetFiles($"{_folder}/packages", "*.nupkg").Length);
-        string readme = await ReadmeInPackageAsync();
+        await using var released = new DotnetPackages();
+        await released.PackAsReleasedAsync();
+        await AssertDependenciesAsync(released.Feed);
+        string readme = await ReadmeInPackageAsync(released.Feed);
         await File.WriteAllTextAsync($"{_folder}/Program.csproj", Project);
         await File.WriteAllTextAsync(
             $"{_folder}/Program.cs",
             Regex.Match(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Groups[1].Value
         );
 
-        await RunAsync("dotnet", "build", _folder, "--output", $"{_folder}/out", "--nologo", "--verbosity", "quiet", "-nodeReuse:false");
+        await released.RunAsync(
+            "dotnet",
+            "build",
+            _folder,
+            "--output",
+            $"{_folder}/out",
+            "--nologo",
+            "--verbosity",
+            "quiet",
+            "-nodeReuse:false"
+        );
         await using ServiceProcess service = await ServiceProcess.StartAsync(
             ServiceProcess.Executable,
             "",
             $"--LockService:DataDirectory={_folder}/data"
         );
         await service.ReadyAsync();
-        string printed = await RunAsync(
+        string printed = await released.RunAsync(
             $"LOCKSERVICE_URL={service.Address}",
             "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
             $"{_folder}/out/Program"
@@ -79,16 +89,47 @@ public sealed class DotnetPackageTests : IDisposable
     }
 
     [Fact]
+    public Task Test_host_depends_only_on_the_client() => AssertDependenciesAsync(packages.Feed);
+
+    /// <summary>Null keeps the example's own version. OpenTelemetry has had only one major version, so these are early minor versions.</summary>
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("9.0.6", "1.9.0")]
+    [InlineData("6.6.2", "1.12.0", Traits = ["Category", "Long"])]
+    public async Task Copy_of_the_example_passes_its_tests(string? swashbuckle, string? openTelemetry)
+    {
+        await Tool.RunAsync("cp", "-R", $"{Repository.File("examples/aspnetcore")}/.", _folder);
+        SetExampleVersion("Swashbuckle", swashbuckle);
+        SetExampleVersion("OpenTelemetry", openTelemetry);
+
+        string printed = await packages.RunAsync("dotnet", "run", "--project", $"{_folder}/Shop.Tests", "--", "-noColor");
+
+        Assert.Contains("Total: 2, Errors: 0, Failed: 0, Skipped: 0", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Category", "Long")]
+    public async Task Example_passes_its_tests_in_a_clone_without_the_packages()
+    {
+        string printed = await Tool.RunAsync(
+            "env",
+            "MSBUILDDISABLENODEREUSE=1",
+            "dotnet",
+            "run",
+            "--project",
+            Repository.File("examples/aspnetcore/Shop.Tests"),
+            "--artifacts-path",
+            _folder,
+            "--",
+            "-noColor"
+        );
+
+        Assert.Contains("Total: 2, Errors: 0, Failed: 0, Skipped: 0", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Test_host_runs_in_a_new_project_and_ignores_the_settings_of_that_project()
     {
-        await PackAsync("dotnet-testhost");
-        foreach (string file in Directory.GetFiles($"{_folder}/packages", "*.nupkg"))
-        {
-            await using ZipArchive package = await ZipFile.OpenReadAsync(file);
-            Assert.True(package.GetEntry("LICENSE") is not null, $"{file} has no license.");
-        }
-
         await File.WriteAllTextAsync($"{_folder}/Program.csproj", TestHostProject);
         await File.WriteAllTextAsync(
             $"{_folder}/Program.cs",
@@ -98,10 +139,30 @@ public sealed class DotnetPackageTests : IDisposable
             Console.WriteLine((await client.Counters.IncrementAsync("a")).Value);
             """
         );
-        await RunAsync("dotnet", "build", _folder, "--output", $"{_folder}/out", "--nologo", "--verbosity", "quiet", "-nodeReuse:false");
+        await packages.RunAsync(
+            "dotnet",
+            "build",
+            _folder,
+            "--output",
+            $"{_folder}/out",
+            "--nologo",
+            "--verbosity",
+            "quiet",
+            "-nodeReuse:false"
+        );
+        Assert.False(File.Exists($"{_folder}/out/appsettings.json"));
         await File.WriteAllTextAsync($"{_folder}/out/appsettings.json", """{ "LockService": { "Url": "http://production" } }""");
 
-        Assert.Equal("1\n", await RunAsync("LOCKSERVICE_OF_THE_APPLICATION=1", "dotnet", $"{_folder}/out/Program.dll"));
+        Assert.Equal(
+            "1\n",
+            await packages.RunAsync(
+                "LOCKSERVICE_OF_THE_APPLICATION=1",
+                "LockService__Url=http://production",
+                "ASPNETCORE_URLS=https://127.0.0.1:1",
+                "dotnet",
+                $"{_folder}/out/Program.dll"
+            )
+        );
     }
 
     [Theory]
@@ -110,7 +171,7 @@ public sealed class DotnetPackageTests : IDisposable
     public async Task Warnings_fail_only_the_build_that_CI_runs(string runAnalyzers, string expected)
     {
         string project = Repository.File("src/LockService.Api");
-        string value = await RunAsync(
+        string value = await Tool.RunAsync(
             "dotnet",
             "msbuild",
             project,
@@ -121,33 +182,44 @@ public sealed class DotnetPackageTests : IDisposable
         Assert.Equal(expected, value.Trim());
     }
 
-    /// <summary>Builds in a copy of the repository, so that the binaries that other tests are running stay untouched.</summary>
-    private Task<string> PackAsync(string part)
+    private static async Task AssertDependenciesAsync(string feed)
     {
-        const string script = """
-            copy=$(mktemp -d)
-            trap 'rm -rf "$copy"' EXIT
-            tar -C "$0" --exclude=./artifacts --exclude=./.git --exclude=./clients -c . | tar -C "$copy" -x
-            "$copy/deploy/package.sh" --to "$1" "$2"
-            """;
-        return Tool.RunAsync("sh", "-ec", script, Repository.File("."), $"{_folder}/packages", part);
+        Dictionary<string, string?[]> dependencies = [];
+        foreach (string file in Directory.GetFiles(feed, "*.nupkg"))
+        {
+            await using ZipArchive package = await ZipFile.OpenReadAsync(file);
+            Assert.True(package.GetEntry("LICENSE") is not null, $"{file} has no license.");
+            ZipArchiveEntry manifest = package.Entries.Single(entry => Path.GetExtension(entry.Name) == ".nuspec");
+            await using Stream xml = await manifest.OpenAsync();
+            IEnumerable<XElement> listed = XElement.Load(xml).Descendants().Where(element => element.Name.LocalName == "dependency");
+            dependencies.Add(
+                Path.GetFileNameWithoutExtension(manifest.Name),
+                [.. listed.Select(element => element.Attribute("id")?.Value)]
+            );
+        }
+
+        Assert.Equal(["LockService.Client", "LockService.Contracts", "LockService.TestHost"], dependencies.Keys.Order());
+        Assert.Equal("LockService.Client", Assert.Single(dependencies["LockService.TestHost"]));
     }
 
-    private async Task<string> ReadmeInPackageAsync()
+    private void SetExampleVersion(string packagePrefix, string? version)
     {
-        using ZipArchive package = ZipFile.OpenRead(Directory.GetFiles($"{_folder}/packages", "LockService.Client.*.nupkg").Single());
+        if (version is null)
+        {
+            return;
+        }
+
+        string project = $"{_folder}/Shop/Shop.csproj";
+        string original = File.ReadAllText(project);
+        string changed = Regex.Replace(original, $"(?<=Include=\"{packagePrefix}.*Version=\")[^\"]+", version);
+        Assert.NotEqual(original, changed);
+        File.WriteAllText(project, changed);
+    }
+
+    private static async Task<string> ReadmeInPackageAsync(string feed)
+    {
+        using ZipArchive package = ZipFile.OpenRead(Directory.GetFiles(feed, "LockService.Client.*.nupkg").Single());
         using var readme = new StreamReader(package.GetEntry("README.md")!.Open());
         return await readme.ReadToEndAsync();
-    }
-
-    /// <summary>
-    /// Runs a command with an empty NuGet cache, because the machine's cache may hold a stale package of the same version. The machine's
-    /// cache is still the fallback for other packages.
-    /// </summary>
-    private Task<string> RunAsync(params string[] command)
-    {
-        string kept = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
-        return Tool.RunAsync("env", [$"NUGET_PACKAGES={_folder}/installed", $"NUGET_FALLBACK_PACKAGES={kept}", .. command]);
     }
 }
