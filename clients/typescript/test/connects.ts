@@ -45,10 +45,10 @@ function readCounter(port: number, hosts: string[], { lookupMs = 0, setUp = "", 
     import dns from "node:dns";
     import net from "node:net";
     ${setUp}
-    dns.lookup = (_host, _options, done) => setTimeout(() => {
+    dns.lookup = (_host, _options, done) => setTimeout(() => setImmediate(() => {
       done(null, ${JSON.stringify(hosts.map((address) => ({ address, family: 4 })))});
       ${afterLookup}
-    }, ${lookupMs});
+    }), ${lookupMs});
     console.log((await new Client("http://localhost:${port}").counters.get("n", { waitMs: 1 })).value);`);
 }
 
@@ -74,7 +74,7 @@ export function testConnects(): void {
   });
 
   test("a blocked event loop does not count towards the connect limit", async (context) => {
-    // The loop blocks in a timer, so the connect's timer is due before the loop polls again.
+    // The loop blocks just before it runs its timers, so the connect's timer fires before the loop polls again.
     const afterLookup = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000);";
     assert.equal(await readCounter(await liveHost(context), ["127.0.0.1"], { afterLookup }), "1n\n");
   });
