@@ -180,6 +180,8 @@ def matches(expected: Any, actual: Any) -> bool:
 def compare(expected: dict[str, Any], service: Service, run: str) -> None:
     """Checks the recorded requests against an entry of ``sent``."""
     requests = [one for one in service.requests if applies_to(expected, one)]
+    if "withBody" in expected:
+        requests = [one for one in requests if matches(expected["withBody"], one.json())]
     requests = requests[expected.get("skip", 0) :][: expected.get("take")]
     actual: dict[str, Any] = {
         "to": expected["to"],
