@@ -183,7 +183,7 @@ internal sealed partial class BatchSender(
         }
 
         // The write to the sequence znode failed, although no earlier attempt can have been applied. Only this pipeline writes that znode,
-        // so it must have been deleted, or ZooKeeper's data was replaced.
+        // so it must have been deleted, usually by another instance's SequenceZnodeSweep, or ZooKeeper's data was replaced.
         Log.SequenceZnodeLost(logger, result.Error);
         pipeline.Sequence.Replace();
         batch.NothingDone();
@@ -268,19 +268,27 @@ internal sealed partial class BatchSender(
 
     private static partial class Log
     {
+        private const string SequenceZnodeGone =
+            "The commit pipeline's sequence znode was lost. That is expected after an outage of several minutes, because the other "
+            + "instances then clean up after this one. ";
+
         [LoggerMessage(30, LogLevel.Information, "Resending a batch of writes to ZooKeeper: {Reason}")]
         internal static partial void Retried(ILogger logger, string reason);
 
         [LoggerMessage(31, LogLevel.Information, "The store's reply to a batch of {Writes} writes was lost, but the batch was applied")]
         internal static partial void Settled(ILogger logger, int writes);
 
-        [LoggerMessage(32, LogLevel.Warning, "The commit pipeline's sequence znode was lost ({Error}); continuing with a new one")]
+        [LoggerMessage(
+            32,
+            LogLevel.Warning,
+            SequenceZnodeGone + "The pipeline continues with a new znode, and no write is affected ({Error})"
+        )]
         internal static partial void SequenceZnodeLost(ILogger logger, ErrorCode error);
 
         [LoggerMessage(
             33,
-            LogLevel.Error,
-            "The commit pipeline's sequence znode was lost while a batch was in flight; the outcome of its writes is unknown"
+            LogLevel.Warning,
+            SequenceZnodeGone + "The pipeline continues with a new znode. The outcome of the writes that were in flight is unknown"
         )]
         internal static partial void OutcomeLost(ILogger logger);
 

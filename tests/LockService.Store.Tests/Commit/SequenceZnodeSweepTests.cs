@@ -1,6 +1,10 @@
 using LockService.Recipes;
+using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
+using LockService.Testing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 using static LockService.Store.Tests.Idempotency.KeyedIncrements;
 
@@ -36,5 +40,33 @@ public sealed class SequenceZnodeSweepTests
                 ["disconnected-0.0", "zzalive-0.0"],
                 left.Where(name => !name.StartsWith(instance.InstanceId, StringComparison.Ordinal)).Order()
             );
+        });
+
+    [Theory]
+    [InlineData(false, "no write is affected")]
+    [InlineData(true, "is unknown")]
+    public Task Instance_that_returns_from_a_long_partition_logs_a_warning_that_names_the_outage(bool isWriting, string consequence) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var log = new FakeLogCollector();
+            VirtualNetwork network = cluster.NewNetwork();
+            await using var partitioned = new Coordination(cluster.Options(network), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await IncrementAsync(partitioned, "before");
+            await IncrementAsync(cluster.Start(), "other");
+
+            network.Refuse(3 * s_retention);
+            if (isWriting)
+            {
+                network.DropNextReply(RequestKind.Multi);
+                await Assert.ThrowsAsync<OutcomeUnknownException>(() => IncrementAsync(partitioned, "during"));
+            }
+
+            network.Cut();
+            await cluster.PassAsync(4 * s_retention);
+            await IncrementAsync(partitioned, "after");
+
+            FakeLogRecord line = log.GetSnapshot().First(line => line.Message.Contains("znode was lost", StringComparison.Ordinal));
+            Assert.Equal(LogLevel.Warning, line.Level);
+            Assert.Matches($"after an outage.*{consequence}", line.Message);
         });
 }
