@@ -7,6 +7,7 @@ using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
+using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
@@ -144,37 +145,36 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
         Assert.All(transfers, transfer => Assert.True(Assert.IsType<TransactionAnswer.Done>(transfer).Succeeded));
     }
 
+    /// <summary>The 100 transactions commit one at a time within one deadline, which in real time a slow machine would miss.</summary>
     [Fact]
-    public async Task Increments_and_transactions_on_the_same_counter_all_complete()
-    {
-        Coordination[] all = [_instances.Start(), _instances.Start()];
+    public Task Increments_and_transactions_on_the_same_counter_all_complete() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination[] all = [cluster.Start(), cluster.Start()];
+            TransactionOperation[] both =
+            [
+                new TransactionOperation.Increment("hot", new IncrementOptions()),
+                new TransactionOperation.Increment("other", new IncrementOptions()),
+            ];
 
-        await Eventually.CompletesAsync(
-            "all are done",
-            Task.WhenAll(
-                Enumerable
-                    .Range(0, 600)
-                    .Select(i =>
-                        i % 6 == 0
-                            ? RunAsync(
-                                all[i % 2],
-                                [],
-                                [
-                                    new TransactionOperation.Increment("hot", new IncrementOptions()),
-                                    new TransactionOperation.Increment("other", new IncrementOptions()),
-                                ]
-                            )
-                            : (Task)all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default)
-                    )
-            ),
-            TimeSpan.FromMinutes(3)
-        );
+            List<Task> requests = [];
+            for (int i = 0; i < 600; i++)
+            {
+                if (i % 6 == 0)
+                {
+                    requests.Add(RunAsync(all[0], [], both));
+                }
+                else
+                {
+                    requests.Add(all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default));
+                }
+            }
 
-        Assert.Equal(
-            (600, 100),
-            ((await all[0].Counters.GetAsync("hot", default))!.Value, (await all[1].Counters.GetAsync("other", default))!.Value)
-        );
-    }
+            await Task.WhenAll(requests);
+
+            Assert.Equal(600, (await all[0].Counters.GetAsync("hot", default))!.Value);
+            Assert.Equal(100, (await all[1].Counters.GetAsync("other", default))!.Value);
+        });
 
     [Fact]
     public async Task Conditions_on_configuration_keys_terms_and_counters_select_the_branch()
