@@ -158,8 +158,8 @@ public sealed class ServiceProcess : TestService
         }
     }
 
-    private static bool IsNative(string executable) =>
-        !File.Exists(Path.Combine(Path.GetDirectoryName(executable)!, "LockService.Api.dll"));
+    /// <summary>Whether an executable of the service is a native build.</summary>
+    public static bool IsNative(string executable) => !File.Exists(Path.Combine(Path.GetDirectoryName(executable)!, "LockService.Api.dll"));
 
     /// <summary>
     /// Starts a shell that kills the service when the pipe from the test process closes. A JIT build does that itself, on any operating

@@ -62,6 +62,12 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         }
     }
 
+    /// <inheritdoc cref="ConnectionAdmission.TryProtect"/>
+    internal bool TryProtect() => !_isAdmitted && admission.TryProtect(this);
+
+    /// <inheritdoc cref="ConnectionAdmission.Unprotect"/>
+    internal void Unprotect() => admission.Unprotect(this);
+
     /// <summary>Marks the connection as in use.</summary>
     /// <exception cref="ProblemException">Too many connections are in use.</exception>
     internal void Admit()

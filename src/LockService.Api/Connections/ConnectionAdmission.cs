@@ -19,6 +19,8 @@ namespace LockService.Api.Connections;
 /// promptly, such as an orchestrator's probe, therefore gets through.</item>
 /// <item>When admitted connections reach the limit, requests on further connections are rejected, except for probes, renewals and
 /// releases.</item>
+/// <item>Such a renewal or release protects its connection from eviction while it waits for the store. The connection still takes up
+/// capacity for pending connections.</item>
 /// </list>
 /// </summary>
 /// <param name="limits">The capacities for connections in use and for pending connections.</param>
@@ -40,10 +42,13 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
 
     private readonly Lock _gate = new();
 
-    /// <summary>The pending connections, longest idle first.</summary>
+    /// <summary>The pending connections that can be evicted, longest idle first.</summary>
     private readonly LinkedList<ClientConnection> _pending = new();
 
-    /// <summary>The number of pending connections per address.</summary>
+    /// <summary>The other pending connections, each with the number of requests that protect it.</summary>
+    private readonly Dictionary<ClientConnection, int> _protected = [];
+
+    /// <summary>The number of connections in <see cref="_pending"/> per address.</summary>
     private readonly Dictionary<IPAddress, int> _addresses = [];
 
     /// <summary>A connection holds a permit from <see cref="ArriveAsync"/> until <see cref="ServeAsync"/> has counted it.</summary>
@@ -106,7 +111,7 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
     {
         lock (_gate)
         {
-            if (client.PendingNode.List is null)
+            if (client.PendingNode.List is null && !_protected.ContainsKey(client))
             {
                 // A concurrent request has already admitted the connection, or it has just been closed.
                 return true;
@@ -137,6 +142,46 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
         }
     }
 
+    /// <summary>Exempts a pending connection from eviction until <see cref="Unprotect"/>.</summary>
+    /// <remarks>
+    /// A quarter of the capacity is never protected. Renewals that pile up behind a slow store would otherwise fill it, and every new
+    /// connection would be evicted on arrival, including those of the liveness probe.
+    /// </remarks>
+    /// <returns>False if the connection is not pending, or too many are protected.</returns>
+    internal bool TryProtect(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            int requests = _protected.GetValueOrDefault(client);
+            if (requests == 0 && (client.PendingNode.List is null || _protected.Count >= limits.MinPending * 3 / 4))
+            {
+                return false;
+            }
+
+            Forget(client);
+            _protected[client] = requests + 1;
+            return true;
+        }
+    }
+
+    /// <summary>Undoes one successful <see cref="TryProtect"/>, unless the connection has been admitted or closed since.</summary>
+    internal void Unprotect(ClientConnection client)
+    {
+        lock (_gate)
+        {
+            int requests = _protected.GetValueOrDefault(client);
+            if (requests > 1)
+            {
+                _protected[client] = requests - 1;
+            }
+            else if (requests == 1)
+            {
+                _protected.Remove(client);
+                Append(client);
+            }
+        }
+    }
+
     /// <summary>Stops counting a connection that was closed.</summary>
     private void Remove(ClientConnection client)
     {
@@ -153,9 +198,8 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
     {
         lock (_gate)
         {
-            _pending.AddLast(client.PendingNode);
-            _addresses[client.Source] = _addresses.GetValueOrDefault(client.Source) + 1;
-            if (_pending.Count <= Math.Clamp(limits.MaxConnections - _inUse, limits.MinPending, MaxPending))
+            Append(client);
+            if (_pending.Count + _protected.Count <= Math.Clamp(limits.MaxConnections - _inUse, limits.MinPending, MaxPending))
             {
                 return null;
             }
@@ -183,8 +227,15 @@ internal sealed partial class ConnectionAdmission(ConnectionLimits limits, TimeP
         Log.Full(log, source);
     }
 
+    private void Append(ClientConnection client)
+    {
+        _pending.AddLast(client.PendingNode);
+        _addresses[client.Source] = _addresses.GetValueOrDefault(client.Source) + 1;
+    }
+
     private void Forget(ClientConnection client)
     {
+        _protected.Remove(client);
         if (client.PendingNode.List is null)
         {
             return;

@@ -18,20 +18,24 @@ internal sealed class ConnectionLimits
 
     /// <summary>
     /// The file descriptors that clients never get. About 30 are needed for ZooKeeper or the embedded store, logs, key files and telemetry.
-    /// A build that is not native also keeps its assemblies open, with about 300 descriptors.
     /// </summary>
-    private const int OwnFiles = 360;
+    private const int OwnFiles = 60;
+
+    /// <summary>The file descriptors with which a build that is not native keeps its assemblies open.</summary>
+    private const int AssemblyFiles = 300;
 
     /// <summary>The sockets that clients get even if the limit on open files is below the reserve.</summary>
     private const int MinSockets = 64;
 
     /// <param name="options">The settings.</param>
     /// <param name="openFiles">The number of files that the process may open.</param>
-    internal ConnectionLimits(ServerOptions options, int openFiles)
+    /// <param name="isNative">Whether the process is a native executable.</param>
+    internal ConnectionLimits(ServerOptions options, int openFiles, bool isNative)
     {
+        int reserved = isNative ? OwnFiles : OwnFiles + AssemblyFiles;
         OpenFiles = openFiles;
-        NeededFiles = options.MaxConnections + DefaultMinPending + MinUncounted + OwnFiles;
-        int sockets = Math.Max(MinSockets, openFiles - MinUncounted - OwnFiles);
+        NeededFiles = options.MaxConnections + DefaultMinPending + MinUncounted + reserved;
+        int sockets = Math.Max(MinSockets, openFiles - MinUncounted - reserved);
         MaxConnections = Math.Min(options.MaxConnections, sockets - Math.Min(DefaultMinPending, sockets / 4));
         MinPending = Math.Min(DefaultMinPending, sockets - MaxConnections);
         MaxUncounted = MinUncounted + Math.Min(MaxSpareFiles, sockets - MaxConnections - MinPending);

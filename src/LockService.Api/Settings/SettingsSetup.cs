@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime;
 using LockService.Store;
 using Microsoft.Extensions.Options;
 
@@ -38,7 +39,10 @@ internal static class SettingsSetup
             provider.GetRequiredService<IConfiguration>(),
             args
         ));
-        services.AddSingleton(provider => new ConnectionLimits(provider.GetOptions<ServerOptions>(), OpenFileLimit.Raise()));
+
+        // RuntimeFeature cannot tell the builds apart, because the project turns dynamic code off in both.
+        bool isNative = JitInfo.GetCompiledMethodCount() == 0;
+        services.AddSingleton(provider => new ConnectionLimits(provider.GetOptions<ServerOptions>(), OpenFileLimit.Raise(), isNative));
 
         // Only the quotas follow configuration changes.
         return services.AddSingleton<IOptionsChangeTokenSource<QuotaOptions>, ConfigurationChangeTokenSource<QuotaOptions>>();

@@ -171,9 +171,61 @@ public sealed class ConnectionAdmissionTests
         await Task.WhenAll(served);
     }
 
+    [Fact]
+    public void Connection_is_not_evicted_until_its_last_renewal_has_ended()
+    {
+        using ConnectionAdmission admission = NewAdmission();
+        SilentConnection holder = Connect(admission, 1)[0];
+        Assert.True(holder.Client.TryProtect());
+        Assert.True(holder.Client.TryProtect());
+
+        holder.Client.Unprotect();
+        Assert.Equal(999, Connect(admission, 2000).Count(silent => !silent.Aborted.Task.IsCompleted));
+        Assert.False(holder.Aborted.Task.IsCompleted);
+
+        holder.Client.Unprotect();
+        Connect(admission, 1000);
+        Assert.True(holder.Aborted.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Renewals_that_pile_up_leave_capacity_for_new_connections()
+    {
+        using ConnectionAdmission admission = NewAdmission();
+
+        Assert.Equal(750, Connect(admission, 1000).Count(holder => holder.Client.TryProtect()));
+
+        Assert.DoesNotContain(Connect(admission, 250), probe => probe.Aborted.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Connection_that_is_admitted_during_a_renewal_counts_only_as_in_use()
+    {
+        using ConnectionAdmission admission = NewAdmission();
+        SilentConnection holder = Connect(admission, 1)[0];
+        Assert.True(holder.Client.TryProtect());
+
+        holder.Client.Admit();
+        holder.Client.Unprotect();
+
+        Assert.True(holder.Client.IsInUse);
+        Assert.DoesNotContain([holder, .. Connect(admission, 1000)], connection => connection.Aborted.Task.IsCompleted);
+    }
+
+    private static SilentConnection[] Connect(ConnectionAdmission admission, int count)
+    {
+        SilentConnection[] connections = [.. Enumerable.Range(0, count).Select(_ => new SilentConnection("192.0.2.1"))];
+        foreach (SilentConnection connection in connections)
+        {
+            _ = admission.ServeAsync(connection, _ => Task.CompletedTask);
+        }
+
+        return connections;
+    }
+
     private static ConnectionAdmission NewAdmission() =>
         new(
-            new ConnectionLimits(new ServerOptions { MaxConnections = 10 }, int.MaxValue),
+            new ConnectionLimits(new ServerOptions { MaxConnections = 10 }, int.MaxValue, isNative: true),
             TimeProvider.System,
             NullLogger<ConnectionAdmission>.Instance
         );
@@ -205,6 +257,8 @@ public sealed class ConnectionAdmissionTests
         public PipeReader Input => _pipe.Reader;
 
         public PipeWriter Output => _pipe.Writer;
+
+        internal ClientConnection Client => Features.Get<ClientConnection>()!;
 
         internal TaskCompletionSource Aborted { get; } = new();
 

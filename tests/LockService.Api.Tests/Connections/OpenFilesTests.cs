@@ -68,8 +68,45 @@ public sealed class OpenFilesTests : IAsyncDisposable
             (await CallAsync("/v1/locks/a")).Status == HttpStatusCode.Unauthorized
         );
         string[] log = _service.Log.Split('\n');
-        Assert.Single(log, line => line.Contains(Warning, StringComparison.Ordinal));
+        string warning = Assert.Single(log, line => line.Contains(Warning, StringComparison.Ordinal));
+        int connections = ServiceProcess.IsNative(ServiceProcess.Executable) ? 675 : 450;
+        Assert.Contains($"at most {connections} connections", warning, StringComparison.Ordinal);
         Assert.Equal(0, log.Count(line => line.Contains("(null)", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("POST /v1/locks/a/renew HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{")]
+    public async Task Flood_from_the_holders_address_does_not_evict_a_renewal_that_waits_for_ZooKeeper(string request)
+    {
+        await using var store = new InMemoryTestServer();
+        using var proxy = new ZooKeeperProxy(store.Port);
+        string[] settings = ["--LockService:MaxConnections=1", "--LockService:StoreDeadlineMs=60000"];
+        _service = await ServiceProcess.StartPatientAsync(proxy.ConnectString, ["prlimit", "--nofile=1024"], settings);
+        await _service.ReadyAsync();
+        string name = new('a', 200);
+        Response grant = await new Caller(_service.Http).PostAsync($"/v1/locks/{name}/acquire", """{"ttlMs":600000}""");
+        string lease = grant.Expect(200).Text("leaseId");
+        await FloodAsync(1000, request);
+        Task sent = proxy.DropNextReply(write =>
+        {
+            bool isRenewal = write.Kind == RequestKind.Multi && write.Bytes > name.Length + lease.Length;
+            if (isRenewal)
+            {
+                proxy.Refuse();
+            }
+
+            return isRenewal;
+        });
+        using var holder = new HttpClient { BaseAddress = _service.Address };
+        Task<Response> renewal = new Caller(holder).PostAsync($"/v1/locks/{name}/renew", $$"""{"leaseId":"{{lease}}"}""");
+        await Eventually.CompletesAsync("the renewal waits for ZooKeeper", sent);
+
+        await FloodAsync(1000, "");
+        await Eventually.TrueAsync("a later connection is evicted", () => _flood[^1000].Poll(0, SelectMode.SelectRead));
+        proxy.Admit();
+
+        (await renewal).Expect(200);
     }
 
     private async Task StartAsync(string limit, string setting)
