@@ -82,7 +82,9 @@ public static class StoreBackup
             && Directory.EnumerateFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found")
         )
         {
-            throw new InvalidDataException($"{directory} is not empty. Specify a new directory.");
+            throw new InvalidDataException(
+                $"{directory} is not empty. Specify a new directory, or stop its server and move its files elsewhere."
+            );
         }
 
         ServerState state = BackupFile.Read(file);

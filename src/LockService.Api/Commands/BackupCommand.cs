@@ -40,7 +40,7 @@ internal static class BackupCommand
     internal static Command CreateRestore()
     {
         var file = new Argument<string>("file") { Description = "The backup file." };
-        var to = new Option<string>("--to") { Description = "A new data directory for the embedded store.", HelpName = "dir" };
+        var to = new Option<string>("--to") { Description = "An empty data directory for the embedded store.", HelpName = "dir" };
         var toZooKeeper = new Option<string>("--to-zookeeper") { Description = "A new dataDir, to copy to each server.", HelpName = "dir" };
         var migration = new Option<bool>("--migration") { Description = "Keep the leases. Only safe if no instance ran since the backup." };
         Option<bool> json = JsonOption();

@@ -11,6 +11,8 @@ namespace LockService.Api.Commands;
 /// </summary>
 internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 {
+    private const string UnitSettingsFile = "/etc/lockservice/environment";
+
     /// <summary>How long before its expiry a certificate is reported.</summary>
     internal static readonly TimeSpan RenewalTime = TimeSpan.FromDays(14);
 
@@ -33,7 +35,7 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         await using WebApplication app = builder.Build();
         app.Services.ValidateSettings();
         SettingsFile.AddTo(app);
-        report.Ok("All settings are valid.");
+        ReportValidSettings();
         PreviewFeatures disabled = app.Services.GetOptions<FeatureOptions>().Disabled;
         if (disabled != PreviewFeatures.None)
         {
@@ -44,14 +46,27 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         HttpsSetup.FilesIn(builder.Configuration).ToList().ForEach(CheckCertificate);
         await IdentityProviderCheck.RunAsync(app.Services.GetOptions<AccessOptions>(), report);
         CheckOpenFiles(app.Services.GetRequiredService<ConnectionLimits>());
-        if (app.Services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } embedded)
+        CheckAuditFile(app.Services.GetOptions<GuardOptions>().AuditFile);
+        StoreOptions store = app.Services.GetOptions<StoreOptions>();
+        if (store.ToEmbeddedStoreOptions() is { } embedded)
         {
             await CheckEmbeddedAsync(embedded);
         }
         else
         {
+            report.Ok($"The state is in ZooKeeper at {store.ZooKeeper}, under {store.Root}.");
             await new EnsembleCheck(app.Services.GetCoordinationOptions(), report, clock).RunAsync();
         }
+    }
+
+    private void ReportValidSettings()
+    {
+        bool isStartedBySystemd = Environment.GetEnvironmentVariable("SYSTEMD_EXEC_PID") == $"{Environment.ProcessId}";
+        report.Check(
+            isStartedBySystemd || !File.Exists(UnitSettingsFile),
+            "The settings that this command was given are valid.",
+            $"It does not read {UnitSettingsFile}. To check the systemd service, see docs/operations/deployment.md#check-the-settings."
+        );
     }
 
     private void CheckAddresses(ConfigurationManager configuration, AccessOptions access)
@@ -114,6 +129,24 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         }
     }
 
+    private void CheckAuditFile(string? path)
+    {
+        // An existing file is left alone, because a running instance may have locked it.
+        if (path is null || File.Exists(path))
+        {
+            return;
+        }
+
+        try
+        {
+            using FileStream probe = CreateProbe(Path.GetFullPath(path));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            report.Fail($"LockService__AuditFile: {CoordinationHost.CannotWrite(path, e, Environment.UserName)}");
+        }
+    }
+
     private async Task CheckEmbeddedAsync(EmbeddedStoreOptions node)
     {
         long memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
@@ -129,25 +162,16 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
             return;
         }
 
-        // The service creates missing directories, so test the nearest one that exists.
-        while (!Path.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
-        {
-            directory = parent;
-        }
-
+        report.Ok($"The state is in the embedded store at {directory}.");
         try
         {
-            using FileStream probe = File.Create(
-                Path.Combine(directory, $"check-{Path.GetRandomFileName()}"),
-                4096,
-                FileOptions.DeleteOnClose
-            );
+            using FileStream probe = CreateProbe(directory);
             await report.MeasureAsync($"the disk of {node.Directory}", async () =>
             {
                 await probe.WriteAsync(new byte[4096]);
                 probe.Flush(flushToDisk: true);
             });
-            if (EmbeddedServer.DescribeDataLoss(directory) is { } when)
+            if (EmbeddedServer.DescribeDataLoss(Path.GetDirectoryName(probe.Name)!) is { } when)
             {
                 report.Warn(
                     $"The data in {node.Directory} will be lost {when}. Set LockService__DataDirectory to a directory on a disk or a volume."
@@ -156,7 +180,18 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            report.Fail($"LockService__DataDirectory: {CoordinationHost.CannotWrite(node.Directory, Environment.UserName)} ({e.Message})");
+            report.Fail($"LockService__DataDirectory: {CoordinationHost.CannotWrite(directory, e, Environment.UserName)}");
         }
+    }
+
+    /// <summary>Creates a temporary file in the nearest directory that exists, because the service creates the missing ones.</summary>
+    private static FileStream CreateProbe(string path)
+    {
+        while (!Path.Exists(path) && Path.GetDirectoryName(path) is { } parent)
+        {
+            path = parent;
+        }
+
+        return File.Create(Path.Combine(path, $"check-{Path.GetRandomFileName()}"), 4096, FileOptions.DeleteOnClose);
     }
 }

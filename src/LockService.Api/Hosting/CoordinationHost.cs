@@ -64,9 +64,21 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
         Dispose();
     }
 
-    /// <summary>Names the user by uid too, because a user in a container often has no name, or a different one on the host.</summary>
-    internal static string CannotWrite(string? directory, string userName)
+    /// <summary>Explains why a file in the directory could not be written, and what to do.</summary>
+    internal static string CannotWrite(string? directory, Exception exception, string userName)
     {
+        if (exception is IOException { HResult: ReadOnlyFileSystem })
+        {
+            return $"the service cannot write to {directory}, because the file system is read-only. Under systemd, add the directory to "
+                + "the unit's ReadWritePaths. Otherwise mount a writable volume there, or set another directory.";
+        }
+
+        if (exception is not UnauthorizedAccessException)
+        {
+            return exception.Message;
+        }
+
+        // Name the user by uid too, because a user in a container often has no name, or a different one on the host.
         string? uid = File.Exists(ProcessStatusFile)
             ? File.ReadLines(ProcessStatusFile).FirstOrDefault(line => line.StartsWith("Uid:", StringComparison.Ordinal))?.Split('\t')[2]
             : null;
@@ -117,13 +129,12 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
         exception switch
         {
             StoreDamagedException => $"DataDirectory: {exception.Message} "
-                + "To keep your data and fencing tokens, restore a backup into a new directory with `lockctl restore FILE --to DIRECTORY`; "
+                + "To keep your data and fencing tokens, restore a backup into an empty directory with `lockctl restore FILE --to DIRECTORY`; "
                 + "docs/operations/backup-and-restore.md also says what to do if you have no backup.",
             InvalidDataException => $"DataDirectory: {exception.Message} Use the program that wrote it, or `lockctl restore` a backup.",
-            UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem } =>
-                $"DataDirectory: {CannotWrite(options.Directory, Environment.UserName)}",
             IOException when File.Exists(options.Directory) => $"DataDirectory: {options.Directory} is a file. Set a directory.",
-            IOException => $"DataDirectory: {exception.Message}",
+            IOException or UnauthorizedAccessException =>
+                $"DataDirectory: {CannotWrite(options.Directory, exception, Environment.UserName)}",
             _ => null,
         };
 }

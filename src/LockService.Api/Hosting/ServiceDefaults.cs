@@ -119,6 +119,15 @@ internal static class ServiceDefaults
             console.TimestampFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
         });
         builder.Services.AddSingleton<ConsoleFormatter, LogLines>();
+        if (JournalFormatter.ReceivesOutput)
+        {
+            builder.Logging.ClearProviders();
+            builder.Services.AddSingleton<ILoggerProvider>(services => new ConsoleLoggerProvider(
+                services.GetRequiredService<IOptionsMonitor<ConsoleLoggerOptions>>(),
+                services.GetServices<ConsoleFormatter>().Select(formatter => new JournalFormatter(formatter))
+            ));
+        }
+
         builder
             .Services.AddOptions<ConsoleLoggerOptions>()
             .Configure<IConfiguration>(

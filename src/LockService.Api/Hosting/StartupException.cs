@@ -43,10 +43,11 @@ internal sealed class StartupException(IReadOnlyList<string> errors) : Exception
     {
         // Containers are configured with environment variables, whose names cannot contain a colon.
         string separator = Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true" ? "__" : ":";
+        string priority = JournalFormatter.ReceivesErrors ? JournalFormatter.PrefixOf(LogLevel.Error) : "";
         foreach (string error in Errors)
         {
             Console.Error.WriteLine(
-                $"lockservice: {error.ReplaceLineEndings(" ").Replace($"{Setting.Section}:", $"{Setting.Section}{separator}", StringComparison.Ordinal)}"
+                $"{priority}lockservice: {error.ReplaceLineEndings(" ").Replace($"{Setting.Section}:", $"{Setting.Section}{separator}", StringComparison.Ordinal)}"
             );
         }
 

@@ -132,6 +132,7 @@ public sealed class CheckCommandTests : IDisposable
         Says(
             await CheckAsync([], $"ZooKeeper=127.0.0.1:{FreePort.Next()}", "StoreDeadlineMs=100"),
             1,
+            "ok .* state is in ZooKeeper at 127.0.0.1:[0-9]+, under /lockservice",
             "error .* cannot be used",
             "warning .* does not respond"
         );
@@ -143,11 +144,13 @@ public sealed class CheckCommandTests : IDisposable
             await CheckAsync(
                 ["DOTNET_GCHeapHardLimit=10000000", "prlimit", "--nofile=1000"],
                 $"DataDirectory={_directory}/data",
+                $"AuditFile={_directory}/logs/audit.log",
                 "EmbeddedMaxMegabytes=384"
             ),
             0,
             "warning .* may open 1000 files",
             "warning .* heap limit is 256 MiB",
+            $"ok .* state is in the embedded store at {_directory}/data",
             ".* A write to the disk of .* takes"
         );
 
@@ -169,11 +172,13 @@ public sealed class CheckCommandTests : IDisposable
                 ["ASPNETCORE_URLS=https://*:8443", $"Kestrel__Certificates__Default__Path={_directory}/none"],
                 "Store=embedded",
                 "Anonymous=true",
+                "AuditFile=/sys/audit.log",
                 "DataDirectory=/sys/lockservice"
             ),
             1,
             "error .* certificate .* cannot be used",
             "error .* cannot write to /sys/lockservice",
+            "error .*AuditFile: .* cannot write to /sys/audit.log",
             "warning .* has full access"
         );
 

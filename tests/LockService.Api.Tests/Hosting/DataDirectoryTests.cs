@@ -46,7 +46,17 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     [Trait("Category", "Integration")]
     public void Permission_error_names_the_uid_of_a_user_without_a_name() =>
-        Assert.Matches("^the user with uid [0-9]+ cannot write to /data", CoordinationHost.CannotWrite("/data", userName: ""));
+        Assert.Matches(
+            "^the user with uid [0-9]+ cannot write to /data",
+            CoordinationHost.CannotWrite("/data", new UnauthorizedAccessException(), userName: "")
+        );
+
+    [Fact]
+    public void Error_for_a_read_only_file_system_does_not_blame_the_user() =>
+        Assert.Matches(
+            "^the service .* file system is read-only.* ReadWritePaths",
+            CoordinationHost.CannotWrite("/data", new IOException("", hresult: 30), "app")
+        );
 
     /// <summary>The deployment tests check the corresponding warning for a container without a volume (<c>image.sh</c>).</summary>
     [Fact]

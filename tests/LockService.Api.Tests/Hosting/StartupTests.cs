@@ -34,7 +34,7 @@ public sealed class StartupTests
     [Theory]
     [InlineData("/dev/null/data", "/dev/null/data")]
     [InlineData("/dev/null", "/dev/null is a file. Set a directory.")]
-    [InlineData("/sys/lockservice", " cannot write to /sys/lockservice. Give the user access, ")]
+    [InlineData("/sys/lockservice", " cannot write to /sys/lockservice")]
     public async Task Unusable_data_directory_is_reported(string path, string expected) =>
         Assert.Contains(expected, Assert.Single(await FailAsync($"--LockService:DataDirectory={path}")), StringComparison.Ordinal);
 
