@@ -43,6 +43,14 @@ case "$(uname -s) $(uname -m)" in
   *) fail "there is no package for $(uname -s) $(uname -m). On Windows, unpack lockctl-win-x64.tar.gz into a folder on the PATH." ;;
 esac
 
+if [ "$(uname -s)" = Linux ]; then
+  libc=$(getconf GNU_LIBC_VERSION 2> /dev/null) || libc="another C library, such as musl"
+  case $libc in
+    "glibc 2.3"[4-9]* | "glibc 2."[4-9][0-9]* | "glibc "[3-9].*) ;;
+    *) fail "the programs need glibc 2.34 or later (Debian 12, Ubuntu 22.04, RHEL 9), and this system has $libc. Nothing was installed." ;;
+  esac
+fi
+
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 

@@ -151,11 +151,18 @@ completion() {
 
 # debian_package NAME ARCHITECTURE ROOT PLATFORM: packs the directory ROOT. Standard input has the package-specific control fields.
 debian_package() {
-  mkdir -p "$3/DEBIAN" "$3/usr/share/doc/$1"
+  mkdir -p "$3/DEBIAN" "$3/usr/share/doc/$1" "$3/usr/share/lintian/overrides"
   # One file, because minimal systems install nothing else from /usr/share/doc.
   (cd "$work/$1-$4/licenses" && tail -n +1 -- *) > "$3/usr/share/doc/$1/copyright"
-  printf '%s\n' "Package: $1" "Version: $version" "Architecture: $2" "Maintainer: LockService" "Section: net" "Priority: optional" \
-    > "$3/DEBIAN/control"
+  cat "$repository/deploy/debian/common.lintian-overrides" >> "$3/usr/share/lintian/overrides/$1"
+  homepage=$(sed -n 's|.*<RepositoryUrl>\(.*\)</RepositoryUrl>.*|\1|p' "$repository/Directory.Build.props")
+  # Debian requires a mail address, but the project takes reports only at its homepage.
+  maintainer="The LockService authors <noreply@$(echo "$homepage" | cut -d / -f 3)>"
+  gzip -9n < "$repository/CHANGELOG.md" > "$3/usr/share/doc/$1/NEWS.gz"
+  printf '%s\n' "$1 ($version) stable; urgency=medium" "" "  * See NEWS.gz for the changes." "" " -- $maintainer  $(date -uR)" \
+    | gzip -9n > "$3/usr/share/doc/$1/changelog.gz"
+  printf '%s\n' "Package: $1" "Version: $version" "Architecture: $2" "Maintainer: $maintainer" "Homepage: $homepage" \
+    "Installed-Size: $(du -sk "$3" | cut -f 1)" "Section: net" "Priority: optional" > "$3/DEBIAN/control"
   cat >> "$3/DEBIAN/control"
   dpkg-deb --build --root-owner-group "$3" "$output/${1}_${version}_$2.deb"
 }
@@ -183,15 +190,17 @@ lockservice_deb() {
   require dpkg-deb
   umask 022
   root=$work/lockservice-deb-$1
-  mkdir -p "$root/usr/lib/lockservice"
-  install "$work/lockservice-$2/lockservice" "$work/lockservice-$2/libe_sqlite3.so" "$root/usr/lib/lockservice"
+  install_file 755 "$work/lockservice-$2/lockservice" "$root/usr/lib/lockservice/lockservice"
+  install_file 644 "$work/lockservice-$2/libe_sqlite3.so" "$root/usr/lib/lockservice/libe_sqlite3.so"
   mkdir "$root/usr/bin"
   ln -s ../lib/lockservice/lockservice "$root/usr/bin/lockservice"
   install_file 644 "$repository/deploy/lockservice.service" "$root/usr/lib/systemd/system/lockservice.service"
   # Readable by root only, because settings can contain passwords.
   install_file 600 "$repository/deploy/debian/environment" "$root/etc/lockservice/environment"
-  install_file 755 "$repository/deploy/debian/postinst" "$root/DEBIAN/postinst"
-  install_file 755 "$repository/deploy/debian/prerm" "$root/DEBIAN/prerm"
+  install_file 644 "$repository/deploy/debian/lockservice.lintian-overrides" "$root/usr/share/lintian/overrides/lockservice"
+  for script in postinst prerm postrm; do
+    install_file 755 "$repository/deploy/debian/$script" "$root/DEBIAN/$script"
+  done
   echo /etc/lockservice/environment > "$root/DEBIAN/conffiles"
   debian_package lockservice "$1" "$root" "$2" << END
 Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6, libssl3 | libssl3t64, passwd

@@ -6,4 +6,4 @@ cd "$(dirname "$0")/.."
 rm -rf artifacts/native
 # The analyzers cannot see into libraries, but the AOT compiler can. Its warnings mean that the executable may fail at run time.
 export IlcTreatWarningsAsErrors=true
-PublishAot=true DPKG_DEB_COMPRESSOR_TYPE=none deploy/package.sh --here --to artifacts/native lockservice lockctl
+PublishAot=true DPKG_DEB_COMPRESSOR_TYPE=gzip DPKG_DEB_COMPRESSOR_LEVEL=1 deploy/package.sh --here --to artifacts/native lockservice lockctl

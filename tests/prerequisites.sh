@@ -58,6 +58,8 @@ runc                     /usr/sbin/runc
 iptables                 /usr/sbin/iptables
 netavark                 /usr/lib/podman/netavark
 aardvark-dns             /usr/lib/podman/aardvark-dns
+systemd-container        systemd-nspawn
+lintian                  lintian
 qemu-user-static         qemu-aarch64-static
 mmdebstrap               mmdebstrap'
 

@@ -18,6 +18,9 @@ public sealed class InstallationTests
     public Task Systemd_accepts_the_unit_and_rates_it_as_hardened() => Shell.RunAsync("unit.sh");
 
     [Fact]
+    public Task Installer_rejects_a_system_without_a_recent_glibc() => Shell.RunAsync("glibc.sh");
+
+    [Fact]
     public Task HAProxy_accepts_its_configuration() => Shell.RunAsync("haproxy.sh");
 
     [Fact]
@@ -57,7 +60,11 @@ public sealed class InstallationTests
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task Debian_package_can_be_installed_run_upgraded_and_purged() => Shell.RunAsync("debian.sh");
+    public Task Debian_packages_pass_lintian_and_a_user_can_install_the_archive() => Shell.RunAsync("debian.sh");
+
+    [Fact]
+    [Trait("Category", "Deploy")]
+    public Task Documented_installation_check_restore_and_drop_ins_work_under_systemd() => Shell.RunAsync("systemd.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]

@@ -33,6 +33,12 @@ fails_with() {
   return 1
 }
 
+# Prints the URL of the Debian archive that this machine uses.
+debian_archive() {
+  # shellcheck disable=SC2016 # apt-get expands REPO_URI.
+  apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/*$' | sed -n 1p
+}
+
 # increments_to VALUE URL CURL_OPTION...: increments a counter, retrying with an idempotency key, and expects the given value.
 increments_to() {
   eventually prints "\"value\":$1," curl -sS --max-time 60 -X POST "$2/v1/counters/visits/increment" -H "Idempotency-Key: visit-$1" "${@:3}"

@@ -36,10 +36,7 @@ trap remove_containers EXIT
 # debian NAME VARIANT PACKAGES OPTION...: builds an image from the Debian archive that this machine uses.
 debian() {
   podman image exists "$1" && return
-  local archive
-  # shellcheck disable=SC2016 # apt-get expands REPO_URI.
-  archive=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/*$' | sed -n 1p)
-  mmdebstrap --quiet --variant="$2" --include="$3" "${@:4}" "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" image.tar "$archive"
+  mmdebstrap --quiet --variant="$2" --include="$3" "${@:4}" "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" image.tar "$(debian_archive)"
   podman import --quiet image.tar "$1"
 }
 
@@ -48,7 +45,7 @@ stand_in() {
   podman build --quiet --pull-never --network none --file "$SCRIPTS/stand-ins.Dockerfile" --target "$1" --tag "$2" context
 }
 
-debian tests-debian minbase ca-certificates,curl,libicu72,systemd,default-jre-headless,libzookeeper-java,libslf4j-java
+debian tests-debian minbase ca-certificates,curl,libicu72,default-jre-headless,libzookeeper-java,libslf4j-java
 # shellcheck disable=SC2016 # The hook expands $1.
 debian tests-libraries extract libc6,libgcc-s1,libssl3 --extract-hook='rm -rf "$1"/usr/share "$1"/usr/lib/*/gconv && mkdir -p -m 1777 "$1/tmp"'
 dotnet_root=$(dirname "$(readlink -f "$(command -v dotnet)")")

@@ -1,4 +1,4 @@
-# systemd checks that the executable exists. debian.sh verifies the unmodified unit after installing the package.
+# systemd checks that the executable exists. systemd.sh runs the unmodified unit after installing the package.
 sed 's|^ExecStart=.*|ExecStart=/bin/true|' "$REPOSITORY/deploy/lockservice.service" > lockservice.service
 # With this option, a line that systemd would ignore is an error.
 systemd-analyze verify --recursive-errors=no ./lockservice.service
