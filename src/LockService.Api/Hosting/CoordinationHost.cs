@@ -129,7 +129,7 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
         exception switch
         {
             StoreDamagedException => $"DataDirectory: {exception.Message} "
-                + "To keep your data and fencing tokens, restore a backup into an empty directory with `lockctl restore FILE --to DIRECTORY`; "
+                + "To keep your data and fencing tokens, restore a backup with `lockctl restore FILE --to DIRECTORY`; "
                 + "docs/operations/backup-and-restore.md also says what to do if you have no backup.",
             InvalidDataException => $"DataDirectory: {exception.Message} Use the program that wrote it, or `lockctl restore` a backup.",
             IOException when File.Exists(options.Directory) => $"DataDirectory: {options.Directory} is a file. Set a directory.",
