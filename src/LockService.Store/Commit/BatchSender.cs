@@ -268,10 +268,6 @@ internal sealed partial class BatchSender(
 
     private static partial class Log
     {
-        private const string SequenceZnodeGone =
-            "The commit pipeline's sequence znode was lost. That is expected after an outage of several minutes, because the other "
-            + "instances then clean up after this one. ";
-
         [LoggerMessage(30, LogLevel.Information, "Resending a batch of writes to ZooKeeper: {Reason}")]
         internal static partial void Retried(ILogger logger, string reason);
 
@@ -281,14 +277,16 @@ internal sealed partial class BatchSender(
         [LoggerMessage(
             32,
             LogLevel.Warning,
-            SequenceZnodeGone + "The pipeline continues with a new znode, and no write is affected ({Error})"
+            "The commit pipeline's sequence znode was lost, which is expected after an outage of several minutes. "
+                + "The pipeline continues with a new znode, and no write is affected ({Error})"
         )]
         internal static partial void SequenceZnodeLost(ILogger logger, ErrorCode error);
 
         [LoggerMessage(
             33,
             LogLevel.Warning,
-            SequenceZnodeGone + "The pipeline continues with a new znode. The outcome of the writes that were in flight is unknown"
+            "The commit pipeline's sequence znode was lost, which is expected after an outage of several minutes. "
+                + "The pipeline continues with a new znode. The outcome of the writes that were in flight is unknown"
         )]
         internal static partial void OutcomeLost(ILogger logger);
 
