@@ -1,5 +1,6 @@
 using LockService.Benchmarks;
 using LockService.Benchmarks.Deployed;
+using LockService.Benchmarks.Embedded;
 using LockService.Benchmarks.Failover;
 using LockService.Benchmarks.Observers;
 using LockService.Benchmarks.Servers;
@@ -19,10 +20,15 @@ try
     BenchmarkOptions options = BenchmarkOptions.Parse([.. args.Skip(1)]);
     run = args.FirstOrDefault() switch
     {
-        "all" or "startup" when options.Rows.Count > 0 => throw new ArgumentException("--rows needs deployed, surge or failover."),
-        "surge" or "failover" when options.Against is not null => throw new ArgumentException("--against needs all, deployed or startup."),
+        "all" or "startup" when options.Rows.Count > 0 => throw new ArgumentException(
+            "--rows needs deployed, embedded, surge or failover."
+        ),
+        "surge" or "failover" when options.Against is not null => throw new ArgumentException(
+            "--against needs all, deployed, embedded or startup."
+        ),
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
+        "embedded" => new EmbeddedSection(options).RunAsync,
         "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
         "surge" => new SurgeSection(options).RunAsync,
         "failover" => new FailoverSection(options).RunAsync,
@@ -48,6 +54,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
         await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
     }
 
+    await new EmbeddedSection(options).RunAsync();
     await new SurgeSection(options).RunAsync();
     await new FailoverSection(options).RunAsync();
 }

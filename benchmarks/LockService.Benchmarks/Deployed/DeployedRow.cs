@@ -1,6 +1,6 @@
 namespace LockService.Benchmarks.Deployed;
 
-/// <summary>One workload of the deployed section.</summary>
+/// <summary>One workload of a <see cref="Comparison"/>.</summary>
 /// <param name="Key">The name for the <c>--rows</c> option.</param>
 /// <param name="Title">The title in the table.</param>
 /// <param name="RoundTripsMs">The round trip of each zone that takes part. Client <c>n</c> is in zone <c>n</c> modulo their number.</param>
@@ -16,6 +16,11 @@ internal sealed record DeployedRow(string Key, string Title, double[] RoundTrips
             Rate = 500,
             Includes = HasCounters,
         },
+        new("rejected-rate", "Rejected acquires of 32 held locks, 400 a second", [1, 4], 64, PollAsync)
+        {
+            Rate = 400,
+            Includes = IsService,
+        },
         new("locks", "Lock cycles, 64 clients, a random zone for each request", [1, 4], 64, (system, client) =>
             system.LockCycleAsync(client, client, static () => Random.Shared.Next(2))
         )
@@ -25,6 +30,7 @@ internal sealed record DeployedRow(string Key, string Title, double[] RoundTrips
         new("locks-routed", "Lock cycles, 64 clients, routed by resource", [1, 4], 64, RoutedCycleAsync),
         new("locks-unkeyed", "The same without idempotency keys", [1, 4], 64, RoutedCycleAsync) { Includes = IsService, SendsKeys = false },
         new("locks-single", "Lock cycles, one client", [1], 1, RoutedCycleAsync),
+        new("rejected", "Rejected acquires of 32 held locks, 64 clients", [1, 4], 64, PollAsync) { Includes = IsService },
         new("handover", "Handovers of one lock, 8 clients in each zone", [1, 4, 4], 24, (system, client) =>
             system.LockCycleAsync(client, 100, () => client % 3)
         ),
@@ -42,7 +48,7 @@ internal sealed record DeployedRow(string Key, string Title, double[] RoundTrips
     ];
 
     /// <summary>Whether a system takes part.</summary>
-    internal Predicate<Deployment> Includes { get; private init; } = static _ => true;
+    internal Predicate<Deployment> Includes { get; init; } = static _ => true;
 
     /// <summary>The operations that start per second, however long they take; null if each client repeats its operation without a pause.</summary>
     internal int? Rate { get; init; }
@@ -52,13 +58,16 @@ internal sealed record DeployedRow(string Key, string Title, double[] RoundTrips
 
     internal bool SendsKeys { get; private init; } = true;
 
+    internal static bool HasCounters(Deployment system) => !system.IsLockVariant;
+
+    private static Task PollAsync(Deployment system, int client) =>
+        ((ServiceDeployment)system).PollHeldLockAsync(client % 2, $"held-{client / 2}");
+
     private static Task RoutedCycleAsync(Deployment system, int client) => system.LockCycleAsync(client, 200 + client, () => client % 2);
 
     private static Task RoutedIncrementAsync(Deployment system, int client) => system.IncrementAsync(client, client, client % 2);
 
     private static bool IsService(Deployment system) => system is ServiceDeployment;
-
-    private static bool HasCounters(Deployment system) => !system.IsLockVariant;
 
     private static DeployedRow HotCounter(string key, string title, double[] roundTripsMs, int counter) =>
         new(key, $"{title}, 8 clients in each zone", roundTripsMs, 8 * roundTripsMs.Length, (system, client) =>

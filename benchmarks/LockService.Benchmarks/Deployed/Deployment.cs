@@ -2,8 +2,8 @@ namespace LockService.Benchmarks.Deployed;
 
 /// <summary>A system whose clients are in three zones, each with a delayed link to the system's leader.</summary>
 /// <param name="name">The name in tables.</param>
-/// <param name="leaderPort">The port of the leader.</param>
-internal abstract class Deployment(string name, int leaderPort) : IAsyncDisposable
+/// <param name="leaderPort">The port of the leader; null for a single server without links, whose clients are all in zone 0.</param>
+internal abstract class Deployment(string name, int? leaderPort) : IAsyncDisposable
 {
     internal const int MaxClients = 64;
     internal const int MaxCounters = 100;
@@ -14,7 +14,7 @@ internal abstract class Deployment(string name, int leaderPort) : IAsyncDisposab
     internal virtual bool IsLockVariant => false;
 
     /// <summary>The link of each zone.</summary>
-    protected IReadOnlyList<DelayProxy> Links { get; } = [new(leaderPort), new(leaderPort), new(leaderPort)];
+    protected IReadOnlyList<DelayProxy> Links { get; } = leaderPort is { } port ? [new(port), new(port), new(port)] : [];
 
     /// <summary>Sets the round trips of the first zones.</summary>
     internal void SetRoundTrips(IEnumerable<double> milliseconds)

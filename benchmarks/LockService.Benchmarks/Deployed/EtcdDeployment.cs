@@ -31,11 +31,12 @@ internal sealed class EtcdDeployment : Deployment
     /// <summary>The lease of each client; null if each lock gets a new lease.</summary>
     private readonly long[]? _leases;
 
-    private EtcdDeployment(Uri leader, long[]? leases)
-        : base($"etcd, a lease for each {(leases is null ? "lock" : "client")}", leader.Port)
+    private EtcdDeployment(Uri leader, long[]? leases, bool hasZones)
+        : base($"etcd, a lease for each {(leases is null ? "lock" : "client")}", hasZones ? leader.Port : null)
     {
         _leases = leases;
-        _channels = [.. Links.Select(link => GrpcChannel.ForAddress($"http://127.0.0.1:{link.Port}"))];
+        IEnumerable<int> ports = hasZones ? Links.Select(link => link.Port) : [leader.Port];
+        _channels = [.. ports.Select(port => GrpcChannel.ForAddress($"http://127.0.0.1:{port}"))];
         _zones = Array.ConvertAll(_channels, channel => new LockClient(channel));
         _leaseZones = Array.ConvertAll(_channels, channel => new LeaseClient(channel));
         _keyZones = Array.ConvertAll(_channels, channel => new KV.KVClient(channel));
@@ -43,13 +44,14 @@ internal sealed class EtcdDeployment : Deployment
 
     internal override bool IsLockVariant => _leases is null;
 
-    internal static async Task<EtcdDeployment> WithLeasePerLockAsync(EtcdCluster cluster) => new(await cluster.LeaderAsync(), leases: null);
+    internal static async Task<EtcdDeployment> WithLeasePerLockAsync(EtcdCluster cluster, bool hasZones = true) =>
+        new(await cluster.LeaderAsync(), leases: null, hasZones);
 
-    internal static async Task<EtcdDeployment> WithLeasePerClientAsync(EtcdCluster cluster)
+    internal static async Task<EtcdDeployment> WithLeasePerClientAsync(EtcdCluster cluster, bool hasZones = true)
     {
         Uri leader = await cluster.LeaderAsync();
         string[] leases = await Task.WhenAll(Enumerable.Range(0, MaxClients).Select(_ => cluster.GrantLeaseAsync(leader)));
-        return new EtcdDeployment(leader, Array.ConvertAll(leases, lease => long.Parse(lease, CultureInfo.InvariantCulture)));
+        return new EtcdDeployment(leader, Array.ConvertAll(leases, lease => long.Parse(lease, CultureInfo.InvariantCulture)), hasZones);
     }
 
     internal override async Task LockCycleAsync(int client, int resource, Func<int> zone)

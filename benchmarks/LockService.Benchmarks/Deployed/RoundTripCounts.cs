@@ -10,7 +10,8 @@ internal static class RoundTripCounts
     /// <summary>The first call and the first conflict at each instance take longer, and must not decide the median.</summary>
     private const int Repetitions = 21;
 
-    internal static IReadOnlyList<string> Calls { get; } = ["acquire", "renew", "release", "increment", "enqueue", "dequeue", "ack"];
+    internal static IReadOnlyList<string> Calls { get; } =
+    ["acquire", "renew", "release", "increment", "enqueue", "dequeue", "ack", "rejected acquire"];
 
     /// <param name="service">The service.</param>
     /// <param name="instances">The number of instances that take the calls for each resource by turns.</param>
@@ -42,7 +43,17 @@ internal static class RoundTripCounts
             await CallAsync("queues", "ack", $$"""{"leaseIds":["{{dequeued!["messages"]![0]!["leaseId"]}}"]}""");
         }
 
+        for (int i = 0; i < Repetitions; i++)
+        {
+            long start = TimeProvider.System.GetTimestamp();
+            await service.PollHeldLockAsync(i % instances, $"held-{name}");
+            AddSample("rejected acquire", start);
+        }
+
         return samples;
+
+        void AddSample(string call, long start) =>
+            samples.Add((call, TimeProvider.System.GetElapsedTime(start).TotalMilliseconds / RoundTripMs));
 
         async Task<JsonNode?> CallAsync(string kind, string call, string json)
         {
@@ -50,7 +61,7 @@ internal static class RoundTripCounts
             callsByKind[kind] = number + 1;
             long start = TimeProvider.System.GetTimestamp();
             JsonNode? response = await service.PostAsync(number % instances, $"{kind}/{name}/{call}", json);
-            samples.Add((call, TimeProvider.System.GetElapsedTime(start).TotalMilliseconds / RoundTripMs));
+            AddSample(call, start);
             return response;
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Benchmarks.Servers;
@@ -6,10 +7,11 @@ using LockService.Testing;
 namespace LockService.Benchmarks.Deployed;
 
 /// <summary>One instance of the service in each zone. A client is next to the instance that it calls.</summary>
-internal sealed class ServiceDeployment(string name, int leaderPort) : Deployment(name, leaderPort)
+internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployment(name, leaderPort)
 {
     private readonly List<ServiceProcess> _instances = [];
     private readonly HttpClient _http = new();
+    private DirectoryInfo? _embeddedData;
 
     /// <summary>Whether requests have idempotency keys, as those of the client libraries do.</summary>
     internal bool SendsKeys { get; set; } = true;
@@ -32,6 +34,18 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
         }
     }
 
+    /// <summary>Starts a single instance with the default settings. Its data is in the temporary directory, like etcd's.</summary>
+    internal async Task StartEmbeddedAsync(string executable)
+    {
+        _embeddedData = Directory.CreateTempSubdirectory("lockservice-embedded-");
+        _instances.Add(await ServiceProcess.StartAsync(executable, zooKeeper: "", $"--LockService:DataDirectory={_embeddedData.FullName}"));
+        await _instances[0].ReadyAsync();
+    }
+
+    /// <summary>Acquires a lock without waiting. The first call takes the lock for an hour, so all later calls are rejected.</summary>
+    internal Task PollHeldLockAsync(int zone, string name) =>
+        PostAsync(zone, $"locks/{name}/acquire", """{"owner":"benchmark","ttlMs":3600000}""", HttpStatusCode.Conflict);
+
     internal override async Task LockCycleAsync(int client, int resource, Func<int> zone)
     {
         JsonNode? grant = await PostAsync(zone(), $"locks/{resource}/acquire", """{"owner":"benchmark","waitMs":60000}""");
@@ -41,8 +55,8 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
     internal override Task IncrementAsync(int client, int counter, int zone) => PostAsync(zone, $"counters/{counter}/increment", "{}");
 
     /// <returns>The response's body; null if it is empty.</returns>
-    /// <exception cref="HttpRequestException">The status is not a success.</exception>
-    internal async Task<JsonNode?> PostAsync(int zone, string path, string json)
+    /// <exception cref="HttpRequestException">The status is neither a success nor <paramref name="expectedError"/>.</exception>
+    internal async Task<JsonNode?> PostAsync(int zone, string path, string json, HttpStatusCode? expectedError = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_instances[zone].Address, "/v1/" + path))
         {
@@ -55,7 +69,7 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
 
         using HttpResponseMessage response = await _http.SendAsync(request);
         string body = await response.Content.ReadAsStringAsync();
-        if (!response.IsSuccessStatusCode)
+        if (!response.IsSuccessStatusCode && response.StatusCode != expectedError)
         {
             throw new HttpRequestException($"{path}: {body}", null, response.StatusCode);
         }
@@ -67,6 +81,7 @@ internal sealed class ServiceDeployment(string name, int leaderPort) : Deploymen
     {
         _http.Dispose();
         await Task.WhenAll(_instances.Select(instance => instance.DisposeAsync().AsTask()));
+        _embeddedData?.Delete(recursive: true);
         await base.DisposeAsync();
     }
 }

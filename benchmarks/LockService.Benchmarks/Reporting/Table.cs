@@ -12,12 +12,12 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
             _ => $"{value:N0}",
         };
 
-    /// <summary>Removes a system's column, and the rows whose titles begin with its name.</summary>
-    internal Table Without(string system)
+    /// <summary>Removes a column, such as a system's, and the rows whose titles begin with its name.</summary>
+    internal Table Without(string name)
     {
-        string[] Keep(string[] cells) => [.. cells.Where((_, column) => Head[column] != system)];
+        string[] Keep(string[] cells) => [.. cells.Where((_, column) => Head[column] != name)];
 
-        return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(system, StringComparison.Ordinal)).Select(Keep)]);
+        return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(name, StringComparison.Ordinal)).Select(Keep)]);
     }
 
     internal string ToMarkdown()

@@ -5,7 +5,7 @@ using LockService.Testing;
 
 namespace LockService.Benchmarks.Servers;
 
-/// <summary>Three members of the etcd on the <c>PATH</c>, with the default settings.</summary>
+/// <summary>A cluster of the etcd on the <c>PATH</c>, with the default settings.</summary>
 internal sealed class EtcdCluster : IDisposable
 {
     private readonly List<(WatchedProcess Process, Uri Address)> _members = [];
@@ -16,10 +16,10 @@ internal sealed class EtcdCluster : IDisposable
 
     internal IEnumerable<Uri> Addresses => _members.Select(member => member.Address);
 
-    internal static async Task<EtcdCluster> StartAsync()
+    internal static async Task<EtcdCluster> StartAsync(int members = 3)
     {
         var etcd = new EtcdCluster();
-        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePort.Next()}")];
+        string[] peers = [.. Enumerable.Range(0, members).Select(_ => $"http://127.0.0.1:{FreePort.Next()}")];
         for (int i = 0; i < peers.Length; i++)
         {
             string clients = $"http://127.0.0.1:{FreePort.Next()}";

@@ -1,0 +1,93 @@
+using LockService.Benchmarks.Reporting;
+
+namespace LockService.Benchmarks.Deployed;
+
+/// <summary>Runs workloads on several systems. They alternate in every round, so that a slow minute of the machine affects all of them.</summary>
+internal sealed class Comparison(BenchmarkOptions options, Deployment[] systems)
+{
+    internal const string RoundTripsColumn = "Round trips of the zones (ms)";
+
+    /// <returns>A table of the rows that have a fixed rate, and a table of the others.</returns>
+    internal async Task<(Table Latency, Table Throughput)> MeasureAsync(IReadOnlyList<DeployedRow> rows)
+    {
+        Table throughput = await MeasureRowsAsync("Per second", rows.Where(row => row.Rate is null));
+        // These come second, when the load generator's code for every system is warm.
+        Table latency = await MeasureRowsAsync("Median duration", rows.Where(row => row.Rate is not null));
+        return (latency, throughput);
+    }
+
+    /// <summary>Formats the median throughput of the rounds, and the durations and the failures of all rounds together.</summary>
+    private static string Describe(DeployedRow row, List<Round> rounds)
+    {
+        if (rounds.Count == 0)
+        {
+            return "";
+        }
+
+        Operation[] all = [.. rounds.SelectMany(round => round.Operations)];
+        int failures = all.Count(operation => operation.HasFailed);
+        string errors = failures > 0 ? $"; {failures} failed" : "";
+        if (row.Rate is not null)
+        {
+            IEnumerable<string> medians = all.GroupBy(operation => operation.Zone)
+                .OrderBy(zone => zone.Key)
+                .Select(zone => Percentile(zone, 0.5));
+            string perZone = row.RoundTripsMs.Length == 1 ? "" : $" ({string.Join(" / ", medians)})";
+            return $"{Percentile(all, 0.5)} ms{perZone}; p99 {P99(all)} ms{errors}";
+        }
+
+        string total = PerSecond(_ => true);
+        if (!row.IsPerZone || row.RoundTripsMs.Length == 1)
+        {
+            return $"{total}; p99 {P99(all)} ms{errors}";
+        }
+
+        int[] zones = [.. Enumerable.Range(0, row.RoundTripsMs.Length)];
+        IEnumerable<string> rates = zones.Select(zone => PerSecond(operation => operation.Zone == zone));
+        IEnumerable<string> tails = zones.Select(zone => P99(all.Where(operation => operation.Zone == zone)));
+        return $"{total} ({string.Join(" / ", rates)}); p99 {string.Join(" / ", tails)} ms{errors}";
+
+        string PerSecond(Func<Operation, bool> counts)
+        {
+            IEnumerable<double> perRound = rounds.Select(round =>
+                round.Operations.Count(operation => !operation.HasFailed && counts(operation)) / round.Seconds
+            );
+            return Table.Number(perRound.Order().ElementAt(rounds.Count / 2));
+        }
+
+        static string P99(IEnumerable<Operation> operations) => Percentile(operations, 0.99);
+
+        static string Percentile(IEnumerable<Operation> operations, double fraction)
+        {
+            double[] sorted = [.. operations.Select(operation => operation.Ms).Order()];
+            return Table.Number(sorted[(int)(sorted.Length * fraction)]);
+        }
+    }
+
+    private async Task<Table> MeasureRowsAsync(string figure, IEnumerable<DeployedRow> rows)
+    {
+        List<string[]> lines = [];
+        foreach (DeployedRow row in rows)
+        {
+            Dictionary<Deployment, List<Round>> rounds = systems.ToDictionary(system => system, _ => new List<Round>());
+            Deployment[] contenders = Array.FindAll(systems, row.Includes);
+            foreach (Deployment system in contenders)
+            {
+                await Round.RunAsync(row, system, options.Round / 2);
+            }
+
+            for (int round = 0; round < options.Rounds; round++)
+            {
+                foreach (Deployment system in contenders)
+                {
+                    rounds[system].Add(await Round.RunAsync(row, system, options.Round));
+                }
+            }
+
+            lines.Add([row.Title, string.Join(" / ", row.RoundTripsMs), .. systems.Select(system => Describe(row, rounds[system]))]);
+            Console.Error.WriteLine(string.Join(" | ", lines[^1]));
+        }
+
+        return new Table([figure, RoundTripsColumn, .. systems.Select(system => system.Name)], lines);
+    }
+}
