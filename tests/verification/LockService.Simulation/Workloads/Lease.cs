@@ -44,6 +44,9 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
             AcquireResult.Held(var state) when state.Holders.Any(holder => holder.FencingToken == 0) => throw new InvalidOperationException(
                 $"A rejection shows a holder of {Name} without a fencing token."
             ),
+            // Each acquire has an owner of its own, which only its retries share.
+            AcquireResult.Held(var state) when state.Holders.Any(holder => holder.Owner == options.Owner) =>
+                throw new InvalidOperationException($"The retry of {options.Owner} was rejected although its first attempt holds {Name}."),
             AcquireResult.Held => null,
             _ => Ended,
         };

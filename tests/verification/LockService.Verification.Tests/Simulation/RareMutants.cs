@@ -62,7 +62,7 @@ internal static class RareMutants
                     ),
                 ],
             },
-            null
+            "locks"
         ),
         (
             new()
