@@ -113,7 +113,12 @@ internal sealed class CounterRecipe
     public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        return condition.IsNone ? _documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed) : Remove();
+        if (condition.IsNone)
+        {
+            return _documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed);
+        }
+
+        return Remove();
 
         Task<RemoveResult> Remove() =>
             _documents.ChangeAsync(
@@ -184,9 +189,14 @@ internal sealed class CounterRecipe
             () => new DocumentFeed(_documents.PathOf(name)),
             token => GetAsync(name, token),
             counter =>
-                counter is null
-                    ? known is { Count: > 0 }
-                    : counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true,
+            {
+                if (counter is null)
+                {
+                    return known is { Count: > 0 };
+                }
+
+                return counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true;
+            },
             wait,
             cancellationToken,
             changesIn: static counter => counter?.ExpiresIn

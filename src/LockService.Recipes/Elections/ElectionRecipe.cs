@@ -75,19 +75,22 @@ internal sealed class ElectionRecipe(
         asked.ThrowIfInvalid();
         if (options.LeaseId is { } leaseId)
         {
-            return await CampaignAgainAsync(leases.Find(name, leaseId), asked) is { } leading
-                ? new CampaignResult.Elected(Leadership.Of(leading, asked.Value))
-                : new CampaignResult.Ended();
+            LeaseGrant? leading = await CampaignAgainAsync(leases.Find(name, leaseId), asked);
+            return leading is not null ? new CampaignResult.Elected(Leadership.Of(leading, asked.Value)) : new CampaignResult.Ended();
         }
 
-        return await leases.AcquireAsync(name, asked, cancellationToken) switch
+        AcquireResult result = await leases.AcquireAsync(name, asked, cancellationToken);
+        switch (result)
         {
-            AcquireResult.Granted(var grant) => new CampaignResult.Elected(
-                await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value)
-            ),
-            AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.State).Leader, held.RetryAfter),
-            _ => new CampaignResult.Ended(),
-        };
+            case AcquireResult.Granted(var grant):
+                string? knownValue = asked.Key is { Replayed: true } ? null : asked.Value;
+                Leadership leadership = await WithValueAsync(grant, knownValue);
+                return new CampaignResult.Elected(leadership);
+            case AcquireResult.Held held:
+                return new CampaignResult.NotElected(ElectionState.Of(held.State).Leader, held.RetryAfter);
+            default:
+                return new CampaignResult.Ended();
+        }
     }
 
     /// <summary>Renews the leader's lease for at least its TTL, counted from when this request was sent.</summary>
@@ -100,7 +103,12 @@ internal sealed class ElectionRecipe(
     public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
         LeaseGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
-        return grant is null ? null : await WithValueAsync(grant, value: null);
+        if (grant is null)
+        {
+            return null;
+        }
+
+        return await WithValueAsync(grant, value: null);
     }
 
     /// <summary>Changes the leader's value. Does not renew its lease.</summary>
@@ -137,9 +145,15 @@ internal sealed class ElectionRecipe(
                     deadline,
                     record
                 );
+                if (!isChanged)
+                {
+                    return null;
+                }
+
                 try
                 {
-                    return isChanged && await ReadAsync(lease) is { } leading ? leading with { Value = value } : null;
+                    Leadership? leading = await ReadAsync(lease);
+                    return leading is null ? null : leading with { Value = value };
                 }
                 catch (StoreUnavailableException e)
                 {
@@ -149,7 +163,12 @@ internal sealed class ElectionRecipe(
             },
             async (_, _) =>
             {
-                Leadership? leading = lease is null ? null : await ReadAsync(lease);
+                if (lease is null)
+                {
+                    return (null, false);
+                }
+
+                Leadership? leading = await ReadAsync(lease);
                 return (leading, leading is not null);
             }
         );
@@ -225,15 +244,19 @@ internal sealed class ElectionRecipe(
     {
         var terms = new RenewTerms(asked.Ttl);
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
-            lease is null
-                ? null
-                : await renewer.RenewWithDocumentChangeAsync(
-                    lease,
-                    terms.WithRecord(record, lease),
-                    document => document with { Value = asked.Value },
-                    deadline
-                )
-        );
+        {
+            if (lease is null)
+            {
+                return null;
+            }
+
+            return await renewer.RenewWithDocumentChangeAsync(
+                lease,
+                terms.WithRecord(record, lease),
+                document => document with { Value = asked.Value },
+                deadline
+            );
+        });
     }
 
     /// <summary>Combines a grant with the leader's value, which is read if the caller does not supply it.</summary>
@@ -241,9 +264,10 @@ internal sealed class ElectionRecipe(
     {
         try
         {
-            if (value is null && await ReadAsync(leases.Find(grant.LeaseId)!) is { } leading)
+            if (value is null)
             {
-                value = Encoding.UTF8.GetString(leading.Value.Span);
+                Leadership? leading = await ReadAsync(leases.Find(grant.LeaseId)!);
+                value = leading is null ? null : Encoding.UTF8.GetString(leading.Value.Span);
             }
 
             return Leadership.Of(grant, value);
@@ -264,18 +288,17 @@ internal sealed class ElectionRecipe(
         }
 
         DateTimeOffset expiresAt = clock.GetUtcNow() + (leader.Remaining ?? TimeSpan.Zero);
-        return Leadership.Of(
-            lease.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt),
-            await ReadValueAsync(lease) ?? held.Record.Value
-        );
+        LeaseGrant grant = lease.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt);
+        string? value = await ReadValueAsync(lease);
+        return Leadership.Of(grant, value ?? held.Record.Value);
     }
 
     /// <summary>The value that the leader last proclaimed; null if it still has the value from its campaign.</summary>
-    private async Task<string?> ReadValueAsync(Lease lease) =>
-        await leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None) is { Value: var value } document
-        && document.HolderOf(lease.Node) is not null
-            ? value
-            : null;
+    private async Task<string?> ReadValueAsync(Lease lease)
+    {
+        LeaseDocument document = await leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None);
+        return document.HolderOf(lease.Node) is null ? null : document.Value;
+    }
 }
 
 /// <summary>The parameters of a campaign.</summary>

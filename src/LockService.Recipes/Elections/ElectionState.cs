@@ -66,15 +66,18 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
             LeaseEventType.Expired or LeaseEventType.Revoked => ElectionEventType.Lost,
             _ => null,
         };
-        return type is not { } known
-            ? null
-            : new ElectionEvent(known, next.Name)
-            {
-                Candidate = next.Owner,
-                Value = next.Value is null ? default : Encoding.UTF8.GetBytes(next.Value),
-                Term = next.FencingToken,
-                State = next.State is null ? null : ElectionState.Of(next.State),
-            };
+        if (type is not { } known)
+        {
+            return null;
+        }
+
+        return new ElectionEvent(known, next.Name)
+        {
+            Candidate = next.Owner,
+            Value = next.Value is null ? default : Encoding.UTF8.GetBytes(next.Value),
+            Term = next.FencingToken,
+            State = next.State is null ? null : ElectionState.Of(next.State),
+        };
     }
 }
 

@@ -95,12 +95,12 @@ internal sealed class Lessor(
         Acquire? bridged = findOverride(resource);
         return idempotency.RunAsync<AcquireResult>(
             bridged is null ? options.Key?.AsSingleWrite() : options.Key,
-            (record, _) =>
+            attempt: (record, _) =>
             {
                 var request = new LeaseRequest(lifetime, clock, resource, options, record, arrivedAt);
                 return ExecuteAsync(request, bridged ?? acquirer.AcquireAsync, cancellationToken);
             },
-            async (outcome, deadline) =>
+            replay: async (outcome, deadline) =>
             {
                 LeaseGrant? grant = await renewer.ReplayAsync(resource.Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
                 return grant is null ? (new AcquireResult.Ended(), false) : (new AcquireResult.Granted(grant), true);
@@ -119,26 +119,41 @@ internal sealed class Lessor(
             AcquireOptions.ThrowIfInvalidTtl(ttl);
         }
 
-        return lease is null ? null : await renewer.RenewAsync(lease, terms, NewDeadline(), cancellationToken);
+        if (lease is null)
+        {
+            return null;
+        }
+
+        return await renewer.RenewAsync(lease, terms, NewDeadline(), cancellationToken);
     }
 
     /// <summary>Handles a reentrant acquire: renews the holder's lease.</summary>
-    internal async Task<AcquireResult> ReacquireAsync(Lease? lease, TimeSpan? ttl, CancellationToken cancellationToken) =>
-        await RenewAsync(lease, new RenewTerms(ttl), cancellationToken) is { } grant
-            ? new AcquireResult.Granted(grant)
-            : new AcquireResult.Ended();
+    internal async Task<AcquireResult> ReacquireAsync(Lease? lease, TimeSpan? ttl, CancellationToken cancellationToken)
+    {
+        LeaseGrant? grant = await RenewAsync(lease, new RenewTerms(ttl), cancellationToken);
+        return grant is null ? new AcquireResult.Ended() : new AcquireResult.Granted(grant);
+    }
 
     /// <summary>Runs an operation that grants a lease without waiting, or renews it and changes its data, at most once per idempotency key.</summary>
     /// <returns>Null if the operation returns null, or if the recorded lease of an earlier attempt has ended.</returns>
     internal Task<LeaseGrant?> GrantAsync(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<LeaseGrant?>> grant) =>
         idempotency.RunAsync(key, grant, async (outcome, deadline) =>
-            await renewer.ReplayAsync(settings.Root, outcome, waited: TimeSpan.Zero, deadline) is { } again ? (again, true) : (null, false)
-        );
+        {
+            LeaseGrant? replayed = await renewer.ReplayAsync(settings.Root, outcome, waited: TimeSpan.Zero, deadline);
+            return (replayed, Holds: replayed is not null);
+        });
 
     /// <summary>Ends a lease for its holder. Continues if the client disconnects.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal async Task<bool> ReleaseAsync(Lease? lease) =>
-        lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node), NewDeadline());
+    internal async Task<bool> ReleaseAsync(Lease? lease)
+    {
+        if (lease is null)
+        {
+            return false;
+        }
+
+        return await terminator.EndAsync(lease, new LeaseEnd(lease.Node), NewDeadline());
+    }
 
     /// <summary>Revokes one lease of a kind that has no lock delay.</summary>
     /// <returns>False if the lease does not exist.</returns>
@@ -146,7 +161,14 @@ internal sealed class Lessor(
         idempotency.RunAsync(
             key?.AsSingleWrite(),
             async (record, deadline) =>
-                lease is not null && await terminator.EndAsync(lease, new LeaseEnd(lease.Node, LeaseEventType.Revoked), deadline, record),
+            {
+                if (lease is null)
+                {
+                    return false;
+                }
+
+                return await terminator.EndAsync(lease, new LeaseEnd(lease.Node, LeaseEventType.Revoked), deadline, record);
+            },
             _ => true
         );
 
@@ -160,7 +182,8 @@ internal sealed class Lessor(
             options.Key,
             async (record, deadline) =>
             {
-                await forceRelease.RevokeAsync(await forceRelease.ReadHoldersAsync(resource, deadline), options, record, deadline);
+                ForceRelease.Targets holders = await forceRelease.ReadHoldersAsync(resource, deadline);
+                await forceRelease.RevokeAsync(holders, options, record, deadline);
                 return true;
             },
             _ => true
@@ -188,7 +211,8 @@ internal sealed class Lessor(
         {
             metrics.AcquireCompleted(request, result, clock.GetElapsedTime(request.ArrivedAt));
             activity?.SetTag("outcome", result?.GetType().Name);
-            if (result is AcquireResult.Held || (result is null && request.MayWait && cancellationToken.IsCancellationRequested))
+            bool leftWhileWaiting = result is null && request.MayWait && cancellationToken.IsCancellationRequested;
+            if (result is AcquireResult.Held || leftWhileWaiting)
             {
                 blocking.Note(request.Resource, clock.GetElapsedTime(request.ArrivedAt));
             }

@@ -73,9 +73,12 @@ internal sealed class LockRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        return options.LeaseId is null
-            ? leases.AcquireAsync(name, options, cancellationToken)
-            : ReacquireAsync(name, options, cancellationToken);
+        if (options.LeaseId is not null)
+        {
+            return ReacquireAsync(name, options, cancellationToken);
+        }
+
+        return leases.AcquireAsync(name, options, cancellationToken);
     }
 
     /// <summary>Renews a lease for at least its TTL, counted from when this request was sent.</summary>
@@ -147,7 +150,8 @@ internal sealed class LockRecipe(
     public async Task<bool> VerifyAsync(string name, string leaseId, CancellationToken cancellationToken)
     {
         ResourceName.ThrowIfInvalid(name);
-        return await GetLeaseAsync(leaseId, cancellationToken) is { } lease && lease.Name == name;
+        LeaseState? lease = await GetLeaseAsync(leaseId, cancellationToken);
+        return lease is not null && lease.Name == name;
     }
 
     /// <summary>Reads a lease. The read is linearizable.</summary>
@@ -162,7 +166,13 @@ internal sealed class LockRecipe(
         }
 
         (LeaseHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
-        if (found is not null && await overdue.TryExpireAsync([lease.Path], cancellationToken))
+        if (found is null)
+        {
+            return null;
+        }
+
+        bool hasChanged = await overdue.TryExpireAsync([lease.Path], cancellationToken);
+        if (hasChanged)
         {
             found = await leaseReader.FindAsync(lease, cancellationToken);
         }
@@ -209,11 +219,7 @@ internal sealed class LockRecipe(
         {
             if (await GetLeaseAsync(leaseId, cancellationToken) is not null)
             {
-                return new Subscription<LeaseEvent>(listener, PresentAsync, from)
-                {
-                    IsWanted = next => next.IsResync ? next.Lease is null || next.Lease == node : next.Lease == node && IsEnd(next),
-                    IsLast = IsEnd,
-                };
+                return new Subscription<LeaseEvent>(listener, PresentAsync, from) { IsWanted = ConcernsLease, IsLast = IsEnd };
             }
         }
         catch
@@ -225,19 +231,36 @@ internal sealed class LockRecipe(
         listener.Dispose();
         return null;
 
+        bool ConcernsLease(LeaseEvent next)
+        {
+            if (next.IsResync)
+            {
+                return next.Lease is null || next.Lease == node;
+            }
+
+            return next.Lease == node && IsEnd(next);
+        }
+
         static bool IsEnd(LeaseEvent next) => next.Type is LeaseEventType.Released or LeaseEventType.Expired or LeaseEventType.Revoked;
 
-        async Task<LeaseEvent?> PresentAsync(CancellationToken token) =>
-            await GetLeaseAsync(leaseId, token) is null ? new LeaseEvent(LeaseEventType.Expired, resource.Name) : null;
+        async Task<LeaseEvent?> PresentAsync(CancellationToken token)
+        {
+            LeaseState? lease = await GetLeaseAsync(leaseId, token);
+            return lease is null ? new LeaseEvent(LeaseEventType.Expired, resource.Name) : null;
+        }
     }
 
     /// <summary>Renews the lease of a holder that acquires its lock again.</summary>
     private async Task<AcquireResult> ReacquireAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
     {
         Lease? lease = leases.Find(name, options.LeaseId!);
-        if (lease is not null && await leaseReader.FindAsync(lease, cancellationToken) is (var holder, _) && holder.Mode != options.Mode)
+        if (lease is not null)
         {
-            return new AcquireResult.OtherMode(holder.Mode);
+            (LeaseHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
+            if (found is (var holder, _) && holder.Mode != options.Mode)
+            {
+                return new AcquireResult.OtherMode(holder.Mode);
+            }
         }
 
         return await leases.ReacquireAsync(lease, options.Ttl, cancellationToken);

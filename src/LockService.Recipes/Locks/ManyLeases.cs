@@ -42,12 +42,15 @@ internal sealed class ManyLeases(
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
-    public async Task<Subscription<RevokedLease>> ListenToRevokedAsync(string? lastEventId, CancellationToken cancellationToken) =>
-        new(
-            await revoked.ListenAsync(RevocationNotice.FolderOf(options.Root), () => new RevokedLeaseFeed(options.Root), cancellationToken),
-            _ => Task.FromResult<RevokedLease?>(new RevokedLease(FencingToken: null)),
-            lastEventId
+    public async Task<Subscription<RevokedLease>> ListenToRevokedAsync(string? lastEventId, CancellationToken cancellationToken)
+    {
+        FeedRegistry<RevokedLease>.Listener listener = await revoked.ListenAsync(
+            RevocationNotice.FolderOf(options.Root),
+            () => new RevokedLeaseFeed(options.Root),
+            cancellationToken
         );
+        return new(listener, _ => Task.FromResult<RevokedLease?>(new RevokedLease(FencingToken: null)), lastEventId);
+    }
 
     /// <summary>Renews each lease for at least its TTL, counted from when this request was sent.</summary>
     /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
@@ -76,11 +79,15 @@ internal sealed class ManyLeases(
     {
         string[] asked = Distinct(leaseIds);
         Deadline deadline = pipelines.NewDeadline();
-        string[] lost = LostOf(asked, await batches.ServeAsync(asked, EndAsync, deadline));
+        Lease?[] ended = await batches.ServeAsync(asked, EndAsync, deadline);
+        string[] lost = LostOf(asked, ended);
         return new ReleasedLeases(asked.Length - lost.Length, lost);
 
-        async Task<Lease?> EndAsync(SeenLease seen) =>
-            await terminatorOf(seen.Lease.Resource.Kind).EndAsync(seen.Lease, new LeaseEnd(seen.Lease.Node), deadline) ? seen.Lease : null;
+        async Task<Lease?> EndAsync(SeenLease seen)
+        {
+            bool hasEnded = await terminatorOf(seen.Lease.Resource.Kind).EndAsync(seen.Lease, new LeaseEnd(seen.Lease.Node), deadline);
+            return hasEnded ? seen.Lease : null;
+        }
     }
 
     private static string[] Distinct(IReadOnlyList<string> leaseIds)

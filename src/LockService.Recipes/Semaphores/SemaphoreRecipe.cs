@@ -88,7 +88,10 @@ internal sealed class SemaphoreRecipe(
                 return isSet ? (change.After, change.Zxid) : null;
             },
             async (outcome, _) =>
-                ((await leaseStore.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None), outcome.Stat.CreatedZxid), true)
+            {
+                LeaseDocument latest = await leaseStore.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None);
+                return ((latest, outcome.Stat.CreatedZxid), true);
+            }
         );
         if (after is not var (document, setBy))
         {
@@ -134,11 +137,16 @@ internal sealed class SemaphoreRecipe(
             Limit = options.Limit,
         };
         asked.ThrowIfInvalid();
-        AcquireResult result = await (
-            options.LeaseId is { } own
-                ? leases.ReacquireAsync(leases.Find(name, own), options.Ttl, cancellationToken)
-                : leases.AcquireAsync(name, asked, cancellationToken)
-        );
+        AcquireResult result;
+        if (options.LeaseId is { } own)
+        {
+            result = await leases.ReacquireAsync(leases.Find(name, own), options.Ttl, cancellationToken);
+        }
+        else
+        {
+            result = await leases.AcquireAsync(name, asked, cancellationToken);
+        }
+
         return result switch
         {
             AcquireResult.Granted(var grant) => new PermitResult.Granted(PermitGrant.Of(grant)),
@@ -159,10 +167,11 @@ internal sealed class SemaphoreRecipe(
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public async Task<PermitGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
-        await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken) is { } grant
-            ? PermitGrant.Of(grant)
-            : null;
+    public async Task<PermitGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
+    {
+        LeaseGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        return grant is null ? null : PermitGrant.Of(grant);
+    }
 
     /// <summary>Releases a lease on permits. Cannot be cancelled.</summary>
     /// <returns>False if the lease had already ended or never existed.</returns>
@@ -172,8 +181,11 @@ internal sealed class SemaphoreRecipe(
     /// <summary>Reads a semaphore. The read is linearizable.</summary>
     /// <returns>Null if the semaphore was never set and is not in use.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    public async Task<SemaphoreState?> GetAsync(string name, CancellationToken cancellationToken) =>
-        await ReadAsync(name, cancellationToken) is { Limit: > 0 } state ? state : null;
+    public async Task<SemaphoreState?> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        SemaphoreState state = await ReadAsync(name, cancellationToken);
+        return state.Limit > 0 ? state : null;
+    }
 
     /// <summary>Lists the semaphores that were set explicitly or are in use, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
@@ -208,9 +220,12 @@ internal sealed class SemaphoreRecipe(
         ArgumentNullException.ThrowIfNull(condition);
         force?.ThrowIfInvalid();
         LeaseResource resource = leases.Resource(name);
-        return force is not null && condition.IsNone
-            ? leaseStore.Of(resource.Kind).Documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed)
-            : Remove();
+        if (force is not null && condition.IsNone)
+        {
+            return leaseStore.Of(resource.Kind).Documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed);
+        }
+
+        return Remove();
 
         Task<RemoveResult> Remove() =>
             idempotency.RunAsync(
@@ -309,10 +324,15 @@ internal sealed class SemaphoreRecipe(
     }
 
     /// <summary>Evaluates a precondition. A semaphore that was created implicitly by an acquire counts as not existing.</summary>
-    private static bool Holds(StateCondition condition, LeaseDocument document) =>
-        document.Limit is { IsSet: true, SetBy: var version }
-            ? condition.HoldsFor(true, version == 0 ? null : version)
-            : condition.HoldsFor(false, null);
+    private static bool Holds(StateCondition condition, LeaseDocument document)
+    {
+        if (document.Limit is not { IsSet: true, SetBy: var version })
+        {
+            return condition.HoldsFor(false, null);
+        }
+
+        return condition.HoldsFor(true, version == 0 ? null : version);
+    }
 
     /// <summary>Reads a semaphore. The limit is 0 if it does not exist.</summary>
     private async Task<SemaphoreState> ReadAsync(string name, CancellationToken cancellationToken) =>

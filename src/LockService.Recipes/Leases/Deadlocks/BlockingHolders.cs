@@ -62,7 +62,8 @@ internal sealed class BlockingHolders(
     internal async Task<IReadOnlyList<BlockingHolder>> ReadAsync(CancellationToken cancellationToken)
     {
         NodeData? stored = await store.ReadAsync((client, token) => client.GetDataAsync(_path, token), cancellationToken);
-        return [.. (await MergeAsync(Parse(stored), cancellationToken)).Select(Describe).OrderByDescending(holder => holder.Blocking)];
+        Finding[] found = await MergeAsync(Parse(stored), cancellationToken);
+        return [.. found.Select(Describe).OrderByDescending(holder => holder.Blocking)];
     }
 
     private async Task SweepAsync(CancellationToken cancellationToken)
@@ -108,11 +109,15 @@ internal sealed class BlockingHolders(
         {
             byte[] data = StoredJson.Serialize(after, BlockedPeriodJson.Default.BlockedPeriodArray);
             ZooKeeperClient session = await sessions.ConnectedAsync(cancellationToken);
-            await (
-                stored is null
-                    ? session.CreateAsync(_path, data, cancellationToken: cancellationToken)
-                    : (Task)session.SetDataAsync(_path, data, stored.Stat.Version, cancellationToken)
-            );
+            if (stored is null)
+            {
+                await session.CreateAsync(_path, data, cancellationToken: cancellationToken);
+            }
+            else
+            {
+                await session.SetDataAsync(_path, data, stored.Stat.Version, cancellationToken);
+            }
+
             return found;
         }
         catch (RequestRejectedException e) when (e.Code is ErrorCode.BadVersion or ErrorCode.NodeExists)
@@ -154,11 +159,21 @@ internal sealed class BlockingHolders(
         }
 
         BlockedPeriod? merged = periods
-            .Where(period => period.Token == 0 ? period.LastMs >= holder.SinceMs && !hasSparePermits : period.Token == holder.Token)
+            .Where(IsCausedByHolder)
             .Aggregate((BlockedPeriod?)null, (earlier, period) => earlier?.Including(period) ?? period);
         return merged is null
             ? null
             : new(merged with { Token = holder.Token, FirstMs = Math.Max(merged.FirstMs, holder.SinceMs) }, holder);
+
+        bool IsCausedByHolder(BlockedPeriod period)
+        {
+            if (period.Token != 0)
+            {
+                return period.Token == holder.Token;
+            }
+
+            return period.LastMs >= holder.SinceMs && !hasSparePermits;
+        }
     }
 
     private static BlockedPeriod[] Parse(NodeData? stored) =>

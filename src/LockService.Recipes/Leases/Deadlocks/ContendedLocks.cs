@@ -29,10 +29,11 @@ internal sealed class ContendedLocks(LeaseStore leaseStore, DirectoryIndexes ind
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
-        if (
-            await store.ReadAsync((client, token) => indexes.FindAsync(client, Locks.Documents.Path, token), cancellationToken)
-            is not { } index
-        )
+        DirectoryIndex? index = await store.ReadAsync(
+            (client, token) => indexes.FindAsync(client, Locks.Documents.Path, token),
+            cancellationToken
+        );
+        if (index is null)
         {
             return await Locks.Documents.ReadNamesAsync(cancellationToken);
         }
@@ -60,7 +61,10 @@ internal sealed class ContendedLocks(LeaseStore leaseStore, DirectoryIndexes ind
     private async Task RemoveUncontendedAsync(string[] names, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
-        Array.ForEach(names, name => batch.GetData(Locks.Documents.PathOf(name)));
+        foreach (string name in names)
+        {
+            batch.GetData(Locks.Documents.PathOf(name));
+        }
 
         // Sync before reading. The index learns of changes through another session, whose server may be ahead of ours. A stale read could
         // show no waiters, and the lock would then not be read again until its next change.

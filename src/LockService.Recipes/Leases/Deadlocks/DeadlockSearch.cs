@@ -16,7 +16,8 @@ internal sealed class DeadlockSearch
         {
             if (!_byWaiter.TryGetValue(edge.Wait.Waiter, out List<WaitEdge>? waits))
             {
-                _byWaiter.Add(edge.Wait.Waiter, waits = []);
+                waits = [];
+                _byWaiter.Add(edge.Wait.Waiter, waits);
             }
 
             waits.Add(edge);
@@ -24,17 +25,20 @@ internal sealed class DeadlockSearch
     }
 
     /// <summary>Returns up to 100 cycles. Of several cycles that share an owner, only the first is returned.</summary>
-    internal IEnumerable<IReadOnlyList<WaitEdge>> FindAll()
+    internal IEnumerable<IReadOnlyList<WaitEdge>> FindAll() => SearchDisjoint().Take(MaxDeadlocks);
+
+    private IEnumerable<IReadOnlyList<WaitEdge>> SearchDisjoint()
     {
-        var told = new HashSet<string>(StringComparer.Ordinal);
-        return Search()
-            .Where(deadlock =>
+        var seenOwners = new HashSet<string>(StringComparer.Ordinal);
+        foreach (IReadOnlyList<WaitEdge> deadlock in Search())
+        {
+            bool isNew = !deadlock.Any(edge => seenOwners.Contains(edge.Wait.Waiter));
+            seenOwners.UnionWith(deadlock.Select(edge => edge.Wait.Waiter));
+            if (isNew)
             {
-                bool isNew = !deadlock.Any(edge => told.Contains(edge.Wait.Waiter));
-                told.UnionWith(deadlock.Select(edge => edge.Wait.Waiter));
-                return isNew;
-            })
-            .Take(MaxDeadlocks);
+                yield return deadlock;
+            }
+        }
     }
 
     /// <summary>Depth-first search with an explicit stack. An edge to an owner on the current path closes a cycle.</summary>
@@ -44,8 +48,13 @@ internal sealed class DeadlockSearch
         var positions = new Dictionary<string, int>(StringComparer.Ordinal);
         var way = new List<WaitEdge>();
         var open = new Stack<(string Owner, int Next)>();
-        foreach (string start in _byWaiter.Keys.Where(owner => positions.TryAdd(owner, 0)))
+        foreach (string start in _byWaiter.Keys)
         {
+            if (!positions.TryAdd(start, 0))
+            {
+                continue;
+            }
+
             open.Push((start, 0));
             while (open.TryPop(out (string Owner, int Next) step))
             {

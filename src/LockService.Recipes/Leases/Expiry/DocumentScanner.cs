@@ -38,7 +38,11 @@ internal sealed class DocumentScanner(
             await znodes.ObserveAsync(leases, repairsMissing: true, cancellationToken);
             foreach ((string path, LeaseDocument document) in current.Where(entry => entry.Document.Waiters.Length > 0))
             {
-                sessions ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
+                if (sessions is null)
+                {
+                    sessions = await liveness.ListAliveAsync(pipelines.NewDeadline());
+                }
+
                 if (document.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))
                 {
                     await recovery.RecoverAsync(LeaseResource.At(path));

@@ -56,7 +56,13 @@ internal sealed class LeaseSweep(
         int instances = instanceCount.Others;
         _partial = others == before && instances == _instances ? (_partial + 1) % MostPartial : 0;
         _instances = instances;
-        if (_partial == 0 || _pace.IsScanDue())
+        bool isScanDue = _partial == 0;
+        if (!isScanDue)
+        {
+            isScanDue = _pace.IsScanDue();
+        }
+
+        if (isScanDue)
         {
             IReadOnlyList<string> nodes = await store.GetNamesAsync(_parent, cancellationToken);
             IEnumerable<string> chosen = _partial == 0 ? nodes : leaseTable.WithoutTrackedLeases(_parent, nodes);

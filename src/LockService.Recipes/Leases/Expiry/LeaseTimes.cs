@@ -64,9 +64,11 @@ internal sealed class LeaseTimes(
 
     private async Task SweepAsync(double part, CancellationToken cancellationToken)
     {
-        NodeData? written = (
-            await store.ReadAsync((client, token) => reads.GetDataAsync(client, [_path], latest: true, token), cancellationToken)
-        )[0];
+        NodeData?[] nodes = await store.ReadAsync(
+            (client, token) => reads.GetDataAsync(client, [_path], latest: true, token),
+            cancellationToken
+        );
+        NodeData? written = nodes[0];
         foreach (SavedLeaseTime noted in SavedLeaseTime.Parse(written))
         {
             leaseTable.Shorten(noted);
@@ -77,11 +79,14 @@ internal sealed class LeaseTimes(
         {
             byte[] data = Serialize(known);
             ZooKeeperClient client = await sessions.ConnectedAsync(cancellationToken);
-            await (
-                written is null
-                    ? client.CreateAsync(_path, data, CreateMode.Persistent, cancellationToken: cancellationToken)
-                    : (Task)client.SetDataAsync(_path, data, -1, cancellationToken)
-            );
+            if (written is null)
+            {
+                await client.CreateAsync(_path, data, CreateMode.Persistent, cancellationToken: cancellationToken);
+            }
+            else
+            {
+                await client.SetDataAsync(_path, data, -1, cancellationToken);
+            }
         }
     }
 

@@ -36,11 +36,7 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
         Dictionary<string, SeenLease> current = await FindAsync(leaseIds, deadline);
         var failures = new ConcurrentQueue<CoordinationException>();
         using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
-        T?[] served = await Task.WhenAll(
-            leaseIds.Select(leaseId =>
-                current.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null)
-            )
-        );
+        T?[] served = await Task.WhenAll(leaseIds.Select(ServeOneAsync));
         if (failures.IsEmpty)
         {
             return served;
@@ -53,8 +49,13 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
 
         throw new OutcomeUnknownException("Some leases may not have been processed. Retry the request.", failures.First());
 
-        async Task<T?> ServeOneAsync(SeenLease lease)
+        async Task<T?> ServeOneAsync(string leaseId)
         {
+            if (!current.TryGetValue(leaseId, out SeenLease? lease))
+            {
+                return null;
+            }
+
             try
             {
                 await EnterAsync(limit.Token);

@@ -89,7 +89,7 @@ internal sealed class Renewer(
             );
             if (renewal.Prepared is not { RaisesListedTtl: true })
             {
-                return written is null ? null : Complete(renewal);
+                return CompleteIfWritten(renewal, written);
             }
         }
 
@@ -109,7 +109,7 @@ internal sealed class Renewer(
     )
     {
         CommitResult? written = await transactions.RunAsync([document, renewal], Decide, _ => { }, deadline, cancellationToken);
-        return written is null ? null : Complete(renewal);
+        return CompleteIfWritten(renewal, written);
 
         bool Decide()
         {
@@ -183,16 +183,24 @@ internal sealed class Renewer(
         return new PreparedRenewal(version, held with { Record = renewed }, grant, raisesListedTtl);
     }
 
-    private LeaseGrant Complete(Renewal renewal)
+    private LeaseGrant? CompleteIfWritten(Renewal renewal, CommitResult? commit)
     {
+        if (commit is null)
+        {
+            return null;
+        }
+
         PreparedRenewal written = renewal.Prepared!;
         leaseTable.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
 
         // The client counts the TTL from when it sent the request. After a slow renewal, little of the TTL would be left when the response
         // arrives, so make the client renew again instead of reporting success.
-        return clock.GetElapsedTime(renewal.ArrivedAt) > written.Grant.Ttl / 2
-            ? throw new OutcomeUnknownException("The lease was renewed, but the renewal took more than half of the TTL. Renew it again.")
-            : written.Grant;
+        if (clock.GetElapsedTime(renewal.ArrivedAt) > written.Grant.Ttl / 2)
+        {
+            throw new OutcomeUnknownException("The lease was renewed, but the renewal took more than half of the TTL. Renew it again.");
+        }
+
+        return written.Grant;
     }
 
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;

@@ -291,9 +291,12 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     internal LeaseDocument Pause(string node, bool isPaused)
     {
         bool isSuperseded = isPaused && WaiterOf(node) is { } own && OriginalOf(own) is { IsPaused: false } first && first.Node != node;
-        return isSuperseded
-            ? Leave(node)
-            : Update(node, waiter => waiter.IsPaused == isPaused ? waiter : waiter with { IsPaused = isPaused });
+        if (isSuperseded)
+        {
+            return Leave(node);
+        }
+
+        return Update(node, waiter => waiter.IsPaused == isPaused ? waiter : waiter with { IsPaused = isPaused });
     }
 
     /// <summary>
@@ -331,13 +334,16 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             }
         }
 
-        return waiters is null
-            ? this
-            : this with
-            {
-                Waiters = waiters,
-                UnsavedPauses = unsaved.Count == 0 ? UnsavedPauses : [.. UnsavedPauses ?? [], .. unsaved],
-            };
+        if (waiters is null)
+        {
+            return this;
+        }
+
+        return this with
+        {
+            Waiters = waiters,
+            UnsavedPauses = unsaved.Count == 0 ? UnsavedPauses : [.. UnsavedPauses ?? [], .. unsaved],
+        };
     }
 
     /// <summary>Returns the state after the write with the given zxid: fills in the new tokens, and clears the pending write.</summary>
@@ -351,10 +357,23 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             HasUnsavedRemovals = false,
             UnsavedPauses = null,
             Limit = Limit is { IsSet: true, SetBy: 0 } ? Limit with { SetBy = zxid } : Limit,
-            Holders = hasNewHolders ? Array.ConvertAll(Holders, holder => holder.IsPending ? Committed(holder) : holder) : Holders,
+            Holders = hasNewHolders ? Array.ConvertAll(Holders, Committed) : Holders,
         };
 
-        Holder Committed(Holder holder) => holder with { Token = holder.Token == 0 ? zxid : holder.Token, Grant = null, Record = null };
+        Holder Committed(Holder holder)
+        {
+            if (!holder.IsPending)
+            {
+                return holder;
+            }
+
+            return holder with
+            {
+                Token = holder.Token == 0 ? zxid : holder.Token,
+                Grant = null,
+                Record = null,
+            };
+        }
     }
 
     /// <summary>Raises a holder's <see cref="Holder.TtlMs"/>, unless it is already as long.</summary>

@@ -60,13 +60,25 @@ internal sealed class LeaseBindings(List<Binding> bindings)
     /// Whether a lock delay follows the lease. If so, the contenders are not deleted, because <see cref="PassTo"/> binds them to the
     /// delay.
     /// </param>
-    internal void AddTo(AtomicWrite write, bool hasDelay = false) => bindings.ForEach(binding => binding.AddDeletion(write, hasDelay));
+    internal void AddTo(AtomicWrite write, bool hasDelay = false)
+    {
+        foreach (Binding binding in bindings)
+        {
+            binding.AddDeletion(write, hasDelay);
+        }
+    }
 
     /// <summary>
     /// Binds the contenders to the lock delay that follows the lease. They then stay in the Curator or kazoo lock until the delay ends, so
     /// that those clients wait for the delay too.
     /// </summary>
-    internal void PassTo(AtomicWrite write, string delay) => bindings.ForEach(binding => binding.PassTo(write, delay));
+    internal void PassTo(AtomicWrite write, string delay)
+    {
+        foreach (Binding binding in bindings)
+        {
+            binding.PassTo(write, delay);
+        }
+    }
 }
 
 /// <summary>A child of a lease's znode. A derived class also deletes the znodes that the child names.</summary>
@@ -134,8 +146,14 @@ internal sealed class LeaseBindingsReader(
         {
             foreach ((string lease, LeaseBindings bound) in leases.Zip(all))
             {
-                while (excess > 0 && bound.Split() is { } part)
+                while (excess > 0)
                 {
+                    LeaseBindings? part = bound.Split();
+                    if (part is null)
+                    {
+                        break;
+                    }
+
                     // If a key has changed since the read, this write fails. So does the write that ends the lease, which then reads again.
                     var write = new AtomicWrite(lease) { IsExempt = true };
                     part.AddTo(write);

@@ -76,7 +76,8 @@ internal sealed class LeaseConflictResolver(
                     .EndedLeases.GroupBy(ended => ended.Reason == LeaseEventType.Revoked ? "" : ended.Node, ended => $"{path}/{ended.Node}")
                     .Select(async together =>
                     {
-                        foreach ((string lease, LeaseBindings bound) in together.Zip(await bindings.ReadAsync([.. together], deadline)))
+                        LeaseBindings[] read = await bindings.ReadAsync([.. together], deadline);
+                        foreach ((string lease, LeaseBindings bound) in together.Zip(read))
                         {
                             findings.SetBindings(lease, bound);
                         }

@@ -32,16 +32,18 @@ internal sealed class LeaseDirectory(string root, LeaseKind kind, DocumentDirect
     }
 
     /// <summary>Reads a document, without the waiters that are known to be dead. Linearizable.</summary>
-    internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken) =>
-        policy.Refresh((await Documents.GetAsync(name, cancellationToken)).Content) ?? LeaseDocument.Empty;
+    internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken)
+    {
+        DocumentNode<LeaseDocument?> stored = await Documents.GetAsync(name, cancellationToken);
+        return policy.Refresh(stored.Content) ?? LeaseDocument.Empty;
+    }
 
     /// <summary>
     /// Loads the document in a resource's znode, or a newer state of it. A missing or unreadable znode yields the empty document.
     /// </summary>
-    internal async Task<LeaseDocument> LoadAsync(
-        ZooKeeperClient client,
-        string name,
-        NodeData? node,
-        CancellationToken cancellationToken
-    ) => await Documents.LoadAsync(client, name, node, cancellationToken) ?? LeaseDocument.Empty;
+    internal async Task<LeaseDocument> LoadAsync(ZooKeeperClient client, string name, NodeData? node, CancellationToken cancellationToken)
+    {
+        LeaseDocument? document = await Documents.LoadAsync(client, name, node, cancellationToken);
+        return document ?? LeaseDocument.Empty;
+    }
 }

@@ -172,7 +172,8 @@ internal sealed class LeaseNodes(
     {
         LeaseEnding ending = end.Reason switch
         {
-            LeaseEventType.Expired => end.IsAtMaxHold ? LeaseEnding.MaxHold : LeaseEnding.Expired,
+            LeaseEventType.Expired when end.IsAtMaxHold => LeaseEnding.MaxHold,
+            LeaseEventType.Expired => LeaseEnding.Expired,
             LeaseEventType.Revoked => LeaseEnding.Revoked,
             _ => LeaseEnding.Released,
         };
@@ -227,7 +228,8 @@ internal sealed class LeaseNodes(
         write.CreateListed(lease, grant.Lease.ToBytes());
         grant.Key?.AddTo(write, options.Root, Lease.ToOutcome(Lease.IdOf(holder.Node, LeaseResource.NameOf(path))));
 
-        if (localWaiters.Find(holder.Node) is null)
+        bool waitsAtOtherInstance = localWaiters.Find(holder.Node) is null;
+        if (waitsAtOtherInstance)
         {
             // No lease may go to a waiter whose instance has died.
             write.Check($"{InstanceLiveness.PathOf(options.Root)}/{grant.Session}", -1);

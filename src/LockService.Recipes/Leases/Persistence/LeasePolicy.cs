@@ -97,10 +97,12 @@ internal sealed class LeasePolicy(
         Invariant.Check(!content.GrantsConflictingLease, "An exclusive lease has no other lease beside it.");
 
         // A vacant document stays until its pages are deleted, but a limit that lasts only while the semaphore is in use must not.
-        content = LeasePages.Arrange(
-            content is { IsVacant: true, Limit: not null } ? content with { Limit = null } : content,
-            options.PageEntries
-        );
+        if (content is { IsVacant: true, Limit: not null })
+        {
+            content = content with { Limit = null };
+        }
+
+        content = LeasePages.Arrange(content, options.PageEntries);
         bool isNeeded = content.Holders.Length == 0 && HasNode(content);
         bool isTimed = content.Waiters.Length > 0 || content.Pages is { HasEmptyPages: true };
         if (isNeeded && content.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) == isTimed)

@@ -92,8 +92,13 @@ internal sealed class LeaseStore
 
             // Saving removals is not an effect of the request, so it must not create the request's idempotency record.
             bool isEffective = !ReferenceEquals(next, seen) || (seen.HasUnsavedRemovals && record is null);
-            next = isEffective ? next.Advance() : seen;
-            return new(isEffective, next, (decided, seen, next));
+            if (!isEffective)
+            {
+                return new(false, seen, (decided, seen, seen));
+            }
+
+            LeaseDocument withGrants = next.Advance();
+            return new(true, withGrants, (decided, seen, withGrants));
         }
     }
 }

@@ -28,8 +28,15 @@ internal static class RevocationNotice
         AtomicWrite write,
         CommitResult rejection,
         Deadline deadline
-    ) =>
-        rejection.Error == ErrorCode.NoNode && LeaseResource.PathOf(write.Operations[rejection.FailedIndex].Path) == FolderOf(root)
-            ? store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, FolderOf(root), default, token), deadline)
-            : Task.CompletedTask;
+    )
+    {
+        bool isFolderMissing =
+            rejection.Error == ErrorCode.NoNode && LeaseResource.PathOf(write.Operations[rejection.FailedIndex].Path) == FolderOf(root);
+        if (!isFolderMissing)
+        {
+            return Task.CompletedTask;
+        }
+
+        return store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, FolderOf(root), default, token), deadline);
+    }
 }

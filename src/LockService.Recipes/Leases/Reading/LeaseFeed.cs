@@ -41,10 +41,17 @@ internal sealed class LeaseFeed<TEvent>(
 
     protected override bool IsWanted(string name) => name.Length == 0 || Lease.IsNode(name);
 
-    protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken) =>
-        _loaded = leaseStore.Find(resource.Kind) is { } directory
-            ? await directory.LoadAsync(client, resource.Name, node, cancellationToken)
-            : LeaseDocument.Empty;
+    protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken)
+    {
+        if (leaseStore.Find(resource.Kind) is { } directory)
+        {
+            _loaded = await directory.LoadAsync(client, resource.Name, node, cancellationToken);
+        }
+        else
+        {
+            _loaded = LeaseDocument.Empty;
+        }
+    }
 
     protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes)
     {
@@ -88,7 +95,8 @@ internal sealed class LeaseFeed<TEvent>(
                     _known.Add(name, granted);
                     // A new leader may already have changed its value by the time the document was read. Report the grant with the initial
                     // value first, and then the change.
-                    (string? latest, granted.Value) = (granted.Value, record.Value);
+                    string? latest = granted.Value;
+                    granted.Value = record.Value;
                     Publish(LeaseEventType.Acquired, granted);
                     Announce(granted, latest);
                     break;
@@ -100,8 +108,13 @@ internal sealed class LeaseFeed<TEvent>(
                     _known[name] = Track(name, node, renewed);
                     Publish(LeaseEventType.Renewed, _known[name]);
                     break;
-                case WatchEventType.NodeDeleted when node is null && _known.Remove(name, out KnownLease? gone):
-                    Publish(_reasons.Remove(name, out LeaseEventType how) ? how : LeaseEventType.Released, gone);
+                case WatchEventType.NodeDeleted when node is null:
+                    if (_known.Remove(name, out KnownLease? gone))
+                    {
+                        bool hasReason = _reasons.Remove(name, out LeaseEventType reasonOfEnd);
+                        Publish(hasReason ? reasonOfEnd : LeaseEventType.Released, gone);
+                    }
+
                     break;
             }
         }

@@ -26,17 +26,14 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
             Page<(string Name, DocumentNode<LeaseDocument?> Document)> page = await leaseStore
                 .Of(kind)
                 .Documents.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellationToken);
-            held.AddRange(
-                await leaseReader.DescribeAsync(
-                    [
-                        .. page
-                            .Items.Where(entry => IsListed(entry.Document.Content))
-                            .Select(entry => (leaseStore.Of(kind)[entry.Name], entry.Document.Content!)),
-                    ],
-                    withWaiters,
-                    cancellationToken
-                )
-            );
+            (LeaseResource, LeaseDocument)[] listed =
+            [
+                .. page
+                    .Items.Where(entry => IsListed(entry.Document.Content))
+                    .Select(entry => (leaseStore.Of(kind)[entry.Name], entry.Document.Content!)),
+            ];
+            LeaseResourceState[] states = await leaseReader.DescribeAsync(listed, withWaiters, cancellationToken);
+            held.AddRange(states);
             unreadable.AddRange(page.Unreadable);
             next = page.Next;
         }

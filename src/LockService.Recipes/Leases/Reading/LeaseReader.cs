@@ -101,7 +101,13 @@ internal sealed class LeaseReader(
 
         string[] lease = [resource.Child(holder.Node)];
         await znodes.ObserveAsync(lease, repairsMissing: false, cancellationToken);
-        return !await overdue.TryExpireAsync(lease, cancellationToken) || await FindHolderAsync() is not null;
+        bool hasChanged = await overdue.TryExpireAsync(lease, cancellationToken);
+        if (!hasChanged)
+        {
+            return true;
+        }
+
+        return await FindHolderAsync() is not null;
 
         async Task<Holder?> FindHolderAsync()
         {
@@ -113,7 +119,8 @@ internal sealed class LeaseReader(
     /// <summary>Reads a lease. Returns null if it does not exist. Linearizable.</summary>
     internal async Task<(LeaseHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellationToken)
     {
-        if ((await FindAsync([lease], pipelines.NewDeadline()).MayBeAbandoned().WaitAsync(cancellationToken))[0] is not { } seen)
+        SeenLease?[] found = await FindAsync([lease], pipelines.NewDeadline()).MayBeAbandoned().WaitAsync(cancellationToken);
+        if (found[0] is not { } seen)
         {
             return null;
         }

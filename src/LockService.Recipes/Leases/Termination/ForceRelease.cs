@@ -67,7 +67,8 @@ internal sealed partial class ForceRelease(
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, Deadline deadline)
     {
         LeaseDirectory directory = leaseStore.Of(resource.Kind);
-        Targets targets = await ReadLeasesAsync(resource, await ReadOrDiscardAsync(), deadline);
+        LeaseDocument document = await ReadOrDiscardAsync();
+        Targets targets = await ReadLeasesAsync(resource, document, deadline);
         if (Array.TrueForAll(targets.Victims, victim => victim.Lease is not null))
         {
             return targets;
@@ -75,7 +76,8 @@ internal sealed partial class ForceRelease(
 
         // A znode may have been lost. Repair the resource first, so that the delay that replaces the lease is ended too.
         await repair.RepairAsync(resource.Path, deadline);
-        return await ReadLeasesAsync(resource, await ReadOrDiscardAsync(), deadline);
+        LeaseDocument repaired = await ReadOrDiscardAsync();
+        return await ReadLeasesAsync(resource, repaired, deadline);
 
         Task<LeaseDocument> ReadOrDiscardAsync() =>
             directory.Documents.DiscardingUnreadableAsync(resource.Name, () => directory.ReadAsync(resource.Name, CancellationToken.None));

@@ -70,9 +70,17 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
         Record = nodes is [{ } node] ? LeaseRecord.ParseOrThrow(node.Data) : null;
-        _isAsked = IsReleased = false;
+        IsReleased = false;
+        _isAsked = false;
         _freeSlots = null;
-        Bound = nodes[0]?.Stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;
+        if (nodes[0]?.Stat.ChildCount > 0)
+        {
+            Bound = await bindings.ReadAsync(lease.Path, deadline);
+        }
+        else
+        {
+            Bound = null;
+        }
     }
 
     /// <inheritdoc cref="LeaseBindings.Exclude"/>

@@ -28,8 +28,10 @@ internal sealed class LeaseTerminator(
         {
             // Usually another instance has ended the lease first. But a znode that its document does not list would expire again and again.
             var write = new AtomicWrite(lease.Resource.Path);
-            (await bindings.ReadAsync(lease.Path, deadline)).AddTo(write);
-            await pipelines.CommitAsync(write.Delete(lease.Path, end.Version), CancellationToken.None);
+            LeaseBindings bound = await bindings.ReadAsync(lease.Path, deadline);
+            bound.AddTo(write);
+            write.Delete(lease.Path, end.Version);
+            await pipelines.CommitAsync(write, CancellationToken.None);
         }
 
         return hasEnded;

@@ -134,7 +134,11 @@ internal sealed class LeaseObserver : IAsyncDisposable
         try
         {
             var batch = new ReadBatch();
-            leases.ForEach(lease => batch.GetData(lease.Path));
+            foreach (TrackedLease lease in leases)
+            {
+                batch.GetData(lease.Path);
+            }
+
             read = await _store.ReadAsync((client, token) => client.ReadAsync(batch, token), _alarm.Stopping);
         }
         catch (Exception e)
@@ -188,7 +192,15 @@ internal sealed class LeaseObserver : IAsyncDisposable
         }
     }
 
-    private Task ExpireFromBacklogAsync(TrackedLease lease) => _table.TryClaimFromBacklog(lease) ? ExpireAsync(lease) : Task.CompletedTask;
+    private Task ExpireFromBacklogAsync(TrackedLease lease)
+    {
+        if (!_table.TryClaimFromBacklog(lease))
+        {
+            return Task.CompletedTask;
+        }
+
+        return ExpireAsync(lease);
+    }
 
     /// <summary>Ends a lease whose znode was unchanged for a whole TTL, unless it is renewed first (step 3 in the class remarks).</summary>
     private async Task ExpireAsync(TrackedLease lease)
@@ -223,7 +235,10 @@ internal sealed class LeaseObserver : IAsyncDisposable
         _background.Report(WorkName, failure, delaysClients: !_alarm.Stopping.IsCancellationRequested);
         if (!_alarm.Stopping.IsCancellationRequested)
         {
-            leases.ForEach(lease => _table.Reschedule(lease, s_retryDelay));
+            foreach (TrackedLease lease in leases)
+            {
+                _table.Reschedule(lease, s_retryDelay);
+            }
         }
     }
 }

@@ -78,7 +78,11 @@ internal sealed class LeaseRefresh : IAsyncDisposable
         foreach (TrackedLease[] leases in _table.LastSeenBefore(until).Chunk(ReadAtOnce))
         {
             var batch = new ReadBatch();
-            Array.ForEach(leases, lease => batch.GetData(lease.Path));
+            foreach (TrackedLease lease in leases)
+            {
+                batch.GetData(lease.Path);
+            }
+
             ReadBatchResult read = await _store.ReadAsync((client, token) => client.ReadAsync(batch, token), stop);
             for (int i = 0; i < leases.Length; i++)
             {

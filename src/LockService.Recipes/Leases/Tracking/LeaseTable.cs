@@ -545,7 +545,15 @@ internal sealed class LeaseTable(SessionManager sessions, SharedClock sharedCloc
     {
         Unschedule(lease);
         lease.Due = due;
-        lease.Schedule = due <= lease.PriorityUntil ? _prioritySchedule : ScheduleOf(lease.Type);
+        if (due <= lease.PriorityUntil)
+        {
+            lease.Schedule = _prioritySchedule;
+        }
+        else
+        {
+            lease.Schedule = ScheduleOf(lease.Type);
+        }
+
         lease.Schedule.Add(lease);
     }
 

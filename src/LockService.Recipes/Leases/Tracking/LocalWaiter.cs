@@ -50,7 +50,8 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     /// <param name="sentAt">A timestamp that precedes the grant, or null if none is known.</param>
     internal void Grant(HeldLease held, long? sentAt)
     {
-        Interlocked.CompareExchange(ref _lease, new GrantedLease(held, Math.Max(sentAt ?? request.ArrivedAt, request.ArrivedAt)), null);
+        var granted = new GrantedLease(held, Math.Max(sentAt ?? request.ArrivedAt, request.ArrivedAt));
+        Interlocked.CompareExchange(ref _lease, granted, null);
         Signal();
     }
 
@@ -82,7 +83,11 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Signal() => Interlocked.Exchange(ref _changed, NewSignal()).TrySetResult();
+    private void Signal()
+    {
+        TaskCompletionSource awaited = Interlocked.Exchange(ref _changed, NewSignal());
+        awaited.TrySetResult();
+    }
 }
 
 /// <summary>The notifications that a <see cref="LocalWaiter"/> holds. Each becomes the <c>WaiterEvent</c> of the same name.</summary>

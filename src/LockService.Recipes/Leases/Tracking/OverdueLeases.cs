@@ -37,7 +37,13 @@ internal sealed class OverdueLeases(LeaseTable leaseTable, StoreReader store, Ti
             }
         }
 
-        return waits is not null && (await Task.WhenAll(waits)).Contains(true);
+        if (waits is null)
+        {
+            return false;
+        }
+
+        bool[] hasChanged = await Task.WhenAll(waits);
+        return hasChanged.Contains(true);
     }
 
     /// <summary>

@@ -33,9 +33,18 @@ internal sealed class Acquirer(
 
         // A request must not be rejected on arrival because of a lease whose expiry is overdue.
         bool isRejectedAtOnce = result is AcquireResult.Held && !acquisition.HasQueued;
-        return isRejectedAtOnce && await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken)
-            ? await NewAcquisition(request).RunAsync(cancellationToken)
-            : result;
+        if (!isRejectedAtOnce)
+        {
+            return result;
+        }
+
+        bool expiredAny = await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken);
+        if (!expiredAny)
+        {
+            return result;
+        }
+
+        return await NewAcquisition(request).RunAsync(cancellationToken);
     }
 
     private Acquisition NewAcquisition(LeaseRequest request) =>

@@ -63,12 +63,14 @@ internal sealed class Acquisition(
     /// <summary>The znodes of the holders that last kept the request from its lease.</summary>
     internal IEnumerable<string> Blockers => request.Resource.HolderPaths(_blocking);
 
+    private bool HasLease => _waiter.Lease is not null;
+
     /// <summary>Runs the request until its response is known.</summary>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
     /// <exception cref="TooManyWaitersException">This instance or the resource has reached its limit of waiters.</exception>
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellationToken)
     {
-        using WaiterLimit.Reservation? seat = request.MayWait ? localWaiters.Limit.Reserve() : null;
+        using WaiterLimit.Reservation? reservation = ReserveWaiterCapacity();
         localWaiters.Add(_waiter);
         CallerLiveness? liveness = request.MayWait ? request.Options.Liveness : null;
         liveness?.Changed += OnLivenessChanged;
@@ -101,6 +103,16 @@ internal sealed class Acquisition(
                 cleanups.Run(CleanUpAsync, onAbandoned: () => localWaiters.Remove(_waiter));
             }
         }
+    }
+
+    private WaiterLimit.Reservation? ReserveWaiterCapacity()
+    {
+        if (!request.MayWait)
+        {
+            return null;
+        }
+
+        return localWaiters.Limit.Reserve();
     }
 
     /// <summary>
@@ -170,20 +182,33 @@ internal sealed class Acquisition(
         }
     }
 
-    private async Task<StepResult> ExecuteAsync(CancellationToken cancellationToken) =>
-        _state switch
+    private async Task<StepResult> ExecuteAsync(CancellationToken cancellationToken)
+    {
+        switch (_state)
         {
-            WaiterState.Joining => new(await JoinAsync(cancellationToken)),
-            WaiterState.Queued => new(await WaitForGrantAsync(cancellationToken)),
-            WaiterState.LeavingAfterTimeout => new(await LeaveAfterTimeoutAsync()),
-            WaiterState.PausingForDrain => new(await PauseForDrainAsync()),
-            WaiterState.Delivering => new(WaiterEvent.Completed, await DeliverAsync(cancellationToken)),
-            WaiterState.PausingForRetry => new(await PauseAsync()),
-            WaiterState.AwaitingRetry => new(await WaitForRetryAsync()),
-            WaiterState.CleaningUpRetryable => new(await CleanUpRetryableAsync()),
-            WaiterState.CleaningUpAbandoned => new(await CleanUpAbandonedAsync()),
-            _ => throw new UnreachableException($"The state {_state} has no operation."),
-        };
+            case WaiterState.Joining:
+                return new(await JoinAsync(cancellationToken));
+            case WaiterState.Queued:
+                return new(await WaitForGrantAsync(cancellationToken));
+            case WaiterState.LeavingAfterTimeout:
+                return new(await LeaveAfterTimeoutAsync());
+            case WaiterState.PausingForDrain:
+                return new(await PauseForDrainAsync());
+            case WaiterState.Delivering:
+                LeaseGrant grant = await DeliverAsync(cancellationToken);
+                return new(WaiterEvent.Completed, grant);
+            case WaiterState.PausingForRetry:
+                return new(await PauseAsync());
+            case WaiterState.AwaitingRetry:
+                return new(await WaitForRetryAsync());
+            case WaiterState.CleaningUpRetryable:
+                return new(await CleanUpRetryableAsync());
+            case WaiterState.CleaningUpAbandoned:
+                return new(await CleanUpAbandonedAsync());
+            default:
+                throw new UnreachableException($"The state {_state} has no operation.");
+        }
+    }
 
     private async Task<AcquireResult> RespondAsync(WaiterResponse response, LeaseGrant? grant, CancellationToken cancellationToken)
     {
@@ -219,7 +244,12 @@ internal sealed class Acquisition(
     {
         try
         {
-            string session = request.MayWait ? await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline()) : "";
+            string session = "";
+            if (request.MayWait)
+            {
+                session = await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline());
+            }
+
             cancellationToken.ThrowIfCancellationRequested();
             Task<WaiterEvent> admission = AdmitAsync(session, cancellationToken);
 
@@ -227,7 +257,12 @@ internal sealed class Acquisition(
             // drain began. A request that arrives during the drain awaits its write normally: it may still find
             // the lock free, and abandoning the write would leave its outcome unknown.
             bool mayAbandon = request.MayWait && !lifetime.Draining.IsCancellationRequested;
-            return await (mayAbandon ? admission.MayBeAbandoned().WaitAsync(lifetime.DrainDeadline) : admission);
+            if (mayAbandon)
+            {
+                return await admission.MayBeAbandoned().WaitAsync(lifetime.DrainDeadline);
+            }
+
+            return await admission;
         }
         catch (StoreUnavailableException e) when (e.IsOvertaken && request.RemainingWait(clock) > TimeSpan.Zero)
         {
@@ -244,7 +279,8 @@ internal sealed class Acquisition(
     {
         LeaseChange change = await ChangeAsync(document => Admission.Withdraw(document, request.Node));
         _blocking = change.After;
-        if (HasLease(change.Before))
+        RecordGrantIn(change.Before);
+        if (HasLease)
         {
             return WaiterEvent.Granted;
         }
@@ -257,14 +293,15 @@ internal sealed class Acquisition(
         // The time counts from now, because the request may have arrived long after the drain began.
         using var limit = new CancellationTokenSource(InstanceLifetime.DrainTimeout, clock);
         await PauseAsync().MayBeAbandoned().WaitAsync(limit.Token);
-        return _waiter.Lease is null ? WaiterEvent.Completed : WaiterEvent.Granted;
+        return HasLease ? WaiterEvent.Granted : WaiterEvent.Completed;
     }
 
     private async Task<WaiterEvent> PauseAsync()
     {
         _waiter.Detach();
         LeaseChange change = await PublishPauseAsync();
-        if (!HasLease(change.Before) && change.After.WaiterOf(request.Node) is null)
+        RecordGrantIn(change.Before);
+        if (!HasLease && change.After.WaiterOf(request.Node) is null)
         {
             _waiter.Notify(WaiterNotification.Dropped);
         }
@@ -274,7 +311,9 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> CleanUpRetryableAsync()
     {
-        if (HasLease((await ChangeAsync(document => document.Leave(request.Node))).Before))
+        LeaseChange change = await ChangeAsync(document => document.Leave(request.Node));
+        RecordGrantIn(change.Before);
+        if (HasLease)
         {
             // The lease stays in place, so that a retry with the same idempotency key can return it. If no retry comes, it must expire. A
             // lease is tracked by its waiter's instance, not by the instance that granted it, so start tracking it here.
@@ -307,24 +346,23 @@ internal sealed class Acquisition(
         );
         _blocking = change.Before;
         _waiter.Queued = change.After.WaiterOf(request.Node);
-        return HasLease(change.After) ? WaiterEvent.Granted : outcome;
+        RecordGrantIn(change.After);
+        return HasLease ? WaiterEvent.Granted : outcome;
     }
 
     private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) =>
         leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
 
     /// <summary>
-    /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because that document can show a grant
-    /// by another instance before the watch event for that grant arrives.
+    /// Posts the lease to the waiter if <paramref name="seen"/> lists it. A document can show a grant by another instance before the watch
+    /// event for that grant arrives.
     /// </summary>
-    private bool HasLease(LeaseDocument seen)
+    private void RecordGrantIn(LeaseDocument seen)
     {
-        if (_waiter.Lease is null && seen.HolderOf(request.Node) is not null)
+        if (!HasLease && seen.HolderOf(request.Node) is not null)
         {
             _waiter.NotifyFrom(seen);
         }
-
-        return _waiter.Lease is not null;
     }
 
     private async Task<WaiterEvent> WaitForGrantAsync(CancellationToken cancellationToken)
@@ -334,7 +372,7 @@ internal sealed class Acquisition(
         while (true)
         {
             Task changed = _waiter.Changed;
-            if (NextQueuedEvent(cancellationToken) is { } @event)
+            if (TakeEventWhileQueued(cancellationToken) is { } @event)
             {
                 return @event;
             }
@@ -352,16 +390,7 @@ internal sealed class Acquisition(
         while (true)
         {
             Task changed = _waiter.Changed;
-            WaiterEvent? pending = _waiter switch
-            {
-                { Lease: not null } => WaiterEvent.Granted,
-                { IsDropped: true } => WaiterEvent.Dropped,
-                _ when lifetime.Stopping.IsCancellationRequested => WaiterEvent.Stopping,
-                _ when _waiter.TryTake(WaiterNotification.Reconnected) => WaiterEvent.Reconnected,
-                _ when _retryWindowEnd.Value.HasPassed(clock) => WaiterEvent.TimedOut,
-                _ => null,
-            };
-            if (pending is { } @event)
+            if (TakeEventWhileAwaitingRetry(_retryWindowEnd.Value) is { } @event)
             {
                 return @event;
             }
@@ -371,19 +400,71 @@ internal sealed class Acquisition(
     }
 
     /// <summary>Returns the most urgent event that is pending, or null.</summary>
-    private WaiterEvent? NextQueuedEvent(CancellationToken cancellationToken) =>
-        _waiter switch
+    private WaiterEvent? TakeEventWhileQueued(CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
         {
-            _ when cancellationToken.IsCancellationRequested => WaiterEvent.Disconnected,
-            { Lease: not null } => WaiterEvent.Granted,
-            _ when lifetime.Draining.IsCancellationRequested => WaiterEvent.Draining,
-            _ when _waiter.TryTake(WaiterNotification.LivenessChanged) => WaiterEvent.LivenessChanged,
-            { IsDropped: true } => WaiterEvent.Dropped,
-            _ when _waiter.TryTake(WaiterNotification.Reconnected) => WaiterEvent.Reconnected,
-            _ when request.RemainingWait(clock) <= TimeSpan.Zero => WaiterEvent.TimedOut,
-            _ when _nextCheck.HasPassed(clock) => WaiterEvent.CheckDue,
-            _ => null,
-        };
+            return WaiterEvent.Disconnected;
+        }
+
+        if (HasLease)
+        {
+            return WaiterEvent.Granted;
+        }
+
+        if (lifetime.Draining.IsCancellationRequested)
+        {
+            return WaiterEvent.Draining;
+        }
+
+        if (_waiter.TryTake(WaiterNotification.LivenessChanged))
+        {
+            return WaiterEvent.LivenessChanged;
+        }
+
+        if (_waiter.IsDropped)
+        {
+            return WaiterEvent.Dropped;
+        }
+
+        if (_waiter.TryTake(WaiterNotification.Reconnected))
+        {
+            return WaiterEvent.Reconnected;
+        }
+
+        if (request.RemainingWait(clock) <= TimeSpan.Zero)
+        {
+            return WaiterEvent.TimedOut;
+        }
+
+        return _nextCheck.HasPassed(clock) ? WaiterEvent.CheckDue : null;
+    }
+
+    /// <inheritdoc cref="TakeEventWhileQueued" path="/summary"/>
+    private WaiterEvent? TakeEventWhileAwaitingRetry(Deadline retryWindowEnd)
+    {
+        if (HasLease)
+        {
+            return WaiterEvent.Granted;
+        }
+
+        if (_waiter.IsDropped)
+        {
+            return WaiterEvent.Dropped;
+        }
+
+        if (lifetime.Stopping.IsCancellationRequested)
+        {
+            return WaiterEvent.Stopping;
+        }
+
+        if (_waiter.TryTake(WaiterNotification.Reconnected))
+        {
+            return WaiterEvent.Reconnected;
+        }
+
+        return retryWindowEnd.HasPassed(clock) ? WaiterEvent.TimedOut : null;
+    }
 
     /// <summary>
     /// Waits for the task, the timeout or cancellation, without throwing. Timers round down to whole milliseconds, so the timeout is
@@ -412,8 +493,8 @@ internal sealed class Acquisition(
         if (age > s_maxGrantAge || age > ttl / 4)
         {
             var terms = new RenewTerms(ttl, clock.GetElapsedTime(request.ArrivedAt));
-            return await renewer.RenewAsync(request.Lease, terms, pipelines.NewDeadline(), cancellationToken)
-                ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
+            LeaseGrant? renewed = await renewer.RenewAsync(request.Lease, terms, pipelines.NewDeadline(), cancellationToken);
+            return renewed ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
         }
 
         TimeSpan waited = clock.GetElapsedTime(request.ArrivedAt, lease.SentAt);

@@ -25,9 +25,13 @@ internal static class Admission
         }
 
         LeaseDocument next = document;
-        if (request.Options.Permits > 0 && !LeaseDocument.TryPrepare(ref next, request.Options.Permits, request.Options.Limit))
+        if (request.Options.Permits > 0)
         {
-            return (WaiterEvent.Rejected, document);
+            bool fitsLimit = LeaseDocument.TryPrepare(ref next, request.Options.Permits, request.Options.Limit);
+            if (!fitsLimit)
+            {
+                return (WaiterEvent.Rejected, document);
+            }
         }
 
         Waiter newcomer = request.ToWaiter(session);

@@ -34,7 +34,13 @@ internal sealed class BlockerTracker(
 
     private async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
     {
-        IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckDocumentAsync(local.Request));
+        LeaseDocument? document = known;
+        if (document is null)
+        {
+            document = await CheckDocumentAsync(local.Request);
+        }
+
+        IEnumerable<string> leases = local.Request.Resource.HolderPaths(document);
         await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
         foreach (string lease in leases)
         {

@@ -91,7 +91,10 @@ internal sealed class DeletionWatcher : IAsyncDisposable
         }
         finally
         {
-            watched.ForEach(znode => znode.Watch.Dispose());
+            foreach (Watched<Stat?> znode in watched)
+            {
+                znode.Watch.Dispose();
+            }
         }
     }
 }

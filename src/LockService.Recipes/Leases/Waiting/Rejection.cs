@@ -92,15 +92,23 @@ internal sealed class Rejection(
         }
 
         PermitLimit? limit = seen.Limit;
-        bool isOther = !hasQueued && request.Options.Limit is { } wanted && limit is not null && wanted != limit.Permits;
-        return isOther || request.Options.Permits > (limit?.Permits ?? request.Options.Limit ?? 0)
-            ? new AcquireResult.LimitConflict(limit?.Permits, hasQueued)
-            : null;
+        bool wantsOtherLimit = !hasQueued && request.Options.Limit is { } wanted && limit is not null && wanted != limit.Permits;
+        bool exceedsLimit = request.Options.Permits > (limit?.Permits ?? request.Options.Limit ?? 0);
+        return wantsOtherLimit || exceedsLimit ? new AcquireResult.LimitConflict(limit?.Permits, hasQueued) : null;
     }
 
     /// <summary>Whether a duplicate of the request has succeeded and written the idempotency record.</summary>
-    private async Task<bool> IsServedElsewhereAsync(LeaseRequest request, CancellationToken cancellationToken) =>
-        request.Record is { } record
-        && (await store.ReadAsync((client, token) => reads.GetDataAsync(client, [record.Path], latest: true, token), cancellationToken))[0]
-            is not null;
+    private async Task<bool> IsServedElsewhereAsync(LeaseRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Record is not { } record)
+        {
+            return false;
+        }
+
+        NodeData?[] nodes = await store.ReadAsync(
+            (client, token) => reads.GetDataAsync(client, [record.Path], latest: true, token),
+            cancellationToken
+        );
+        return nodes[0] is not null;
+    }
 }

@@ -95,9 +95,8 @@ internal sealed class RemoteGrantWatcher(
         {
             LeaseResource resource = waiter.Request.Resource;
             NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
-            LeaseDocument document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop)
-                ?? LeaseDocument.Empty;
-            waiter.NotifyFrom(document);
+            LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
+            waiter.NotifyFrom(document ?? LeaseDocument.Empty);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {

@@ -62,10 +62,11 @@ internal static class WaiterStateMachine
             (WaiterState.LeavingAfterTimeout, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
 
             (WaiterState.PausingForDrain, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.PausingForDrain, WaiterEvent.Completed) => new(
-                isRetryable ? WaiterState.AwaitingRetry : WaiterState.CleaningUpAbandoned,
+            (WaiterState.PausingForDrain, WaiterEvent.Completed) when isRetryable => new(
+                WaiterState.AwaitingRetry,
                 WaiterResponse.Draining
             ),
+            (WaiterState.PausingForDrain, WaiterEvent.Completed) => new(WaiterState.CleaningUpAbandoned, WaiterResponse.Draining),
 
             (WaiterState.Delivering, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Granted),
 
