@@ -42,7 +42,8 @@ internal static class RandomSource
     /// </summary>
     private static string Secret(string choices, int length) => string.Create(length, choices, static (text, choices) =>
         {
-            byte[] bytes = s_bytes ??= new byte[BytesAtOnce];
+            s_bytes ??= new byte[BytesAtOnce];
+            byte[] bytes = s_bytes;
             int left = s_left;
             foreach (ref char character in text)
             {
@@ -52,7 +53,8 @@ internal static class RandomSource
                     left = bytes.Length;
                 }
 
-                character = choices[bytes[--left] & (choices.Length - 1)];
+                left--;
+                character = choices[bytes[left] & (choices.Length - 1)];
             }
 
             s_left = left;

@@ -25,7 +25,8 @@ internal static class StoredJson
     /// </summary>
     internal static byte[] Serialize<T>(T value, JsonTypeInfo<T> type)
     {
-        ArrayBufferWriter<byte> buffer = s_buffer ??= new ArrayBufferWriter<byte>();
+        s_buffer ??= new ArrayBufferWriter<byte>();
+        ArrayBufferWriter<byte> buffer = s_buffer;
         buffer.ResetWrittenCount();
         using (var writer = new Utf8JsonWriter(buffer, s_relaxed))
         {
@@ -84,10 +85,13 @@ internal static class StoredJson
 
         foreach (JsonPropertyInfo field in info.Properties)
         {
-            if (
-                field is { Get: { } get, PropertyType.IsPrimitive: false }
-                && !(get(value) is { } content ? IsUnderstood(content, field.PropertyType, options) : field.IsGetNullable)
-            )
+            if (field is not { Get: { } get, PropertyType.IsPrimitive: false })
+            {
+                continue;
+            }
+
+            bool isUnderstood = get(value) is { } content ? IsUnderstood(content, field.PropertyType, options) : field.IsGetNullable;
+            if (!isUnderstood)
             {
                 return false;
             }

@@ -88,7 +88,9 @@ internal sealed class Alarm : IAsyncDisposable
 
             // Clear the due time before the run, so that a concurrent SetFor schedules another run. Count the pause from the due time
             // instead of from now, so that timer lateness does not accumulate.
-            (_at, _notBefore) = (Never, (now - _at < _pause ? _at : now) + _pause);
+            long pauseStart = now - _at < _pause ? _at : now;
+            _at = Never;
+            _notBefore = pauseStart + _pause;
         }
 
         long? next = now;

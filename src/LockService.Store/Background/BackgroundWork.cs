@@ -60,7 +60,13 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
     internal void Report(string name, Exception failure, bool delaysClients = false)
     {
         ReportIfBug(name, failure);
-        if (!IsStoreFailure(failure) || IsOutage() || !ShouldLog(name, failure, out long count))
+        if (!IsStoreFailure(failure) || IsOutage())
+        {
+            return;
+        }
+
+        bool isLogDue = CountFailure(name, failure, out long count);
+        if (!isLogDue)
         {
             return;
         }
@@ -78,7 +84,13 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
     /// <summary>Like <see cref="Report"/>, for work that deals with expected failures itself, such as by passing them to requests.</summary>
     internal void ReportIfBug(string name, Exception failure)
     {
-        if (IsBug(failure) && ShouldLog(name, failure, out long count))
+        if (!IsBug(failure))
+        {
+            return;
+        }
+
+        bool isLogDue = CountFailure(name, failure, out long count);
+        if (isLogDue)
         {
             Log.Bug(logger, failure, name, count);
         }
@@ -100,7 +112,7 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
     }
 
     /// <summary>Counts a failure, and returns false if it was already logged within the last minute.</summary>
-    private bool ShouldLog(string name, Exception failure, out long count)
+    private bool CountFailure(string name, Exception failure, out long count)
     {
         (string, Type) key = (name, failure.GetType());
         lock (_failures)

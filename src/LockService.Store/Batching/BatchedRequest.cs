@@ -5,8 +5,15 @@ internal class BatchedRequest<TResult>() : TaskCompletionSource<TResult>(TaskCre
 {
     /// <summary>Waits for the result. Cancellation ends the wait, but the request may still be executed.</summary>
     /// <remarks>An idle queue starts on a request as soon as it is added, so check the token before adding a request that writes.</remarks>
-    internal Task<TResult> WaitAsync(CancellationToken cancellationToken) =>
-        cancellationToken.CanBeCanceled ? WaitOrCancelAsync(cancellationToken) : Task;
+    internal Task<TResult> WaitAsync(CancellationToken cancellationToken)
+    {
+        if (!cancellationToken.CanBeCanceled)
+        {
+            return Task;
+        }
+
+        return WaitOrCancelAsync(cancellationToken);
+    }
 
     private async Task<TResult> WaitOrCancelAsync(CancellationToken cancellationToken)
     {

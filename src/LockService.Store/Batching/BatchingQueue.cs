@@ -212,7 +212,9 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
 
         while (_recorded.TryPeek(out (long Position, Activity Caller) first) && first.Position < _taken)
         {
-            _callers.Add(Tracing.Dequeue(_recorded.Dequeue().Caller));
+            _recorded.Dequeue();
+            Activity caller = Tracing.Dequeue(first.Caller);
+            _callers.Add(caller);
         }
     }
 }

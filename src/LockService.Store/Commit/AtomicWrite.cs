@@ -91,8 +91,11 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// anyway. For example, rewriting a lock's znode is exempt because a release must always succeed, but a new waiter in that znode is
     /// declared with this method.
     /// </summary>
-    internal void DeclareEmbedded(QuotaCharge charge, int bytes, int previousBytes = 0) =>
-        (_embedded ??= []).Add(new EmbeddedData(charge, bytes, previousBytes));
+    internal void DeclareEmbedded(QuotaCharge charge, int bytes, int previousBytes = 0)
+    {
+        _embedded ??= [];
+        _embedded.Add(new EmbeddedData(charge, bytes, previousBytes));
+    }
 
     /// <summary>
     /// Whether the operation at this index leaves data in the store: true for a create or a setData, unless the next operation deletes the
@@ -135,7 +138,12 @@ internal sealed class AtomicWrite(string resource, string? account)
     internal AtomicWrite SetData(string path, ReadOnlyMemory<byte> data, int version, int previousBytes = 0)
     {
         Add(new WriteOperation.SetData(path, data, version) { PreviousBytes = Math.Max(previousBytes, AssumedPreviousBytes) });
-        return version == -1 ? Check(path, 0) : this;
+        if (version == -1)
+        {
+            Check(path, 0);
+        }
+
+        return this;
     }
 
     /// <summary>Adds an unconditional setData (with empty data by default), which triggers watches and increments the version.</summary>
@@ -150,7 +158,8 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// </summary>
     internal AtomicWrite Add(WritePart part, WriteOperation operation)
     {
-        (_parts ??= []).Add((_operations.Count, part));
+        _parts ??= [];
+        _parts.Add((_operations.Count, part));
         return Add(operation);
     }
 

@@ -47,7 +47,14 @@ internal sealed class Batch(List<PendingWrite> writes)
     /// </summary>
     internal Attempt? NextAttempt(string sequence, int expectedVersion, long number)
     {
-        writes.RemoveAll(write => !write.TryStartSending());
+        foreach (PendingWrite write in writes.ToArray())
+        {
+            if (!write.TryStartSending())
+            {
+                writes.Remove(write);
+            }
+        }
+
         return writes.Count > 0 || IsOpen ? new Attempt(sequence, expectedVersion, number, [.. writes]) : null;
     }
 
@@ -59,7 +66,10 @@ internal sealed class Batch(List<PendingWrite> writes)
     {
         if (!IsOpen)
         {
-            writes.ForEach(write => write.BackToWaiting());
+            foreach (PendingWrite write in writes)
+            {
+                write.BackToWaiting();
+            }
         }
     }
 
@@ -109,7 +119,10 @@ internal sealed class Batch(List<PendingWrite> writes)
     internal void Applied(Attempt attempt, Stat sequence)
     {
         CommitResult result = Attempt.ResultOf(sequence);
-        Array.ForEach(attempt.Writes, write => write.Complete(result));
+        foreach (PendingWrite write in attempt.Writes)
+        {
+            write.Complete(result);
+        }
 
         // A write that a later attempt rejected has still succeeded if the applied attempt contained it.
         foreach ((PendingWrite write, CommitResult rejection) in _heldBack.Where(held => !attempt.Writes.Contains(held.Write)))
@@ -119,10 +132,22 @@ internal sealed class Batch(List<PendingWrite> writes)
     }
 
     /// <summary>Fails all writes. The exception's type says whether they may have been applied.</summary>
-    internal void Fail(CoordinationException reason) => Array.ForEach(_all, write => write.Fail(reason));
+    internal void Fail(CoordinationException reason)
+    {
+        foreach (PendingWrite write in _all)
+        {
+            write.Fail(reason);
+        }
+    }
 
     /// <summary>Fails the writes whose deadline has passed. Safe to call concurrently with any other method.</summary>
-    internal void ExpireAt(long now) => Array.ForEach(_all, write => write.ExpireAt(now));
+    internal void ExpireAt(long now)
+    {
+        foreach (PendingWrite write in _all)
+        {
+            write.ExpireAt(now);
+        }
+    }
 }
 
 /// <summary>

@@ -110,7 +110,8 @@ internal sealed partial class BatchSender(
 
         batch.RejectOutdated(client);
         int expectedVersion = pipeline.Sequence.Version;
-        Attempt? attempt = batch.NextAttempt(pipeline.Sequence.Path, expectedVersion, ++pipeline.Attempts);
+        pipeline.Attempts++;
+        Attempt? attempt = batch.NextAttempt(pipeline.Sequence.Path, expectedVersion, pipeline.Attempts);
         if (attempt is null)
         {
             return true;
@@ -134,9 +135,18 @@ internal sealed partial class BatchSender(
         }
 
         Task<TransactionResult> commit = CommitAttemptAsync(client, batch, attempt, cancellationToken);
-        Array.ForEach(attempt.Writes, write => write.OnSent(client));
+        foreach (PendingWrite write in attempt.Writes)
+        {
+            write.OnSent(client);
+        }
+
         bool expectsConflicts = (batch.HadConflict || pipeline.LastHadConflict) && attempt.Writes.Length > 1;
-        ConflictPrefetch? states = expectsConflicts ? new ConflictPrefetch(attempt.Writes, client, cancellationToken) : null;
+        ConflictPrefetch? prefetch = null;
+        if (expectsConflicts)
+        {
+            prefetch = new ConflictPrefetch(attempt.Writes, client, cancellationToken);
+        }
+
         TransactionResult result = await commit;
         if (result.Committed)
         {
@@ -156,14 +166,21 @@ internal sealed partial class BatchSender(
             (PendingWrite write, int index) = attempt.OwnerOf(result.FailedIndex);
             if (attempt.FindInconclusive(write, index, result.Error) is { Length: > 0 } postponed)
             {
-                Array.ForEach(postponed, later => batch.Reject(later, CommitResult.Inconclusive));
+                foreach (PendingWrite later in postponed)
+                {
+                    batch.Reject(later, CommitResult.Inconclusive);
+                }
+
                 return false;
             }
 
             batch.Reject(write, CommitResult.Rejected(write.Write, result.Error, index));
-            foreach ((PendingWrite outdated, CommitResult rejection) in states is null ? [] : await states.FindConflictsAsync(write))
+            if (prefetch is not null)
             {
-                batch.Reject(outdated, rejection);
+                foreach ((PendingWrite outdated, CommitResult rejection) in await prefetch.FindConflictsAsync(write))
+                {
+                    batch.Reject(outdated, rejection);
+                }
             }
 
             return false;
@@ -194,10 +211,15 @@ internal sealed partial class BatchSender(
     /// Whether the server may close the connection because of the batch's size: it is large and the limit was never measured, or the
     /// connection was already lost twice while it was in flight.
     /// </summary>
-    private bool MayBeTooLarge(Batch batch) =>
-        batch.OpenAttempts >= 2
-            ? batch.Bytes > ServerProbes.MinRequestLimit / 2
-            : !limit.WasMeasured && batch.Bytes > RequestLimit.SafeBytes;
+    private bool MayBeTooLarge(Batch batch)
+    {
+        if (batch.OpenAttempts >= 2)
+        {
+            return batch.Bytes > ServerProbes.MinRequestLimit / 2;
+        }
+
+        return !limit.WasMeasured && batch.Bytes > RequestLimit.SafeBytes;
+    }
 
     /// <summary>Sends the attempt. If no result arrives, records in the batch whether the attempt may have been applied.</summary>
     private static async Task<TransactionResult> CommitAttemptAsync(

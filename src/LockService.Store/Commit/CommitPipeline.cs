@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using LockService.Store.Background;
 using LockService.Store.Sessions;
 using LockService.Store.Telemetry;
+using LockService.ZooKeeper;
 
 namespace LockService.Store.Commit;
 
@@ -77,15 +78,22 @@ internal sealed class CommitPipeline : IAsyncDisposable
     {
         cancellationToken.ThrowIfCancellationRequested();
         using Activity? activity = Tracing.Start("change");
-        var pending = new PendingWrite(write, deadline.Timestamp, _clock.GetTimestamp())
+        long submittedAt = _clock.GetTimestamp();
+        Activity? queued = null;
+        if (activity is not null)
         {
-            Activity = activity is null ? null : Tracing.Enqueue(),
+            queued = Tracing.Enqueue();
+        }
+
+        var pending = new PendingWrite(write, deadline.Timestamp, submittedAt)
+        {
+            Activity = queued,
             Admission = admission,
             ExpectsConflict = expectsConflict,
         };
         try
         {
-            if (_loop.Stopping.IsCancellationRequested || !_waiting.TryAdd(pending))
+            if (!TryEnqueue(pending))
             {
                 throw new StoreUnavailableException("Too many writes to the store are already pending on this instance.");
             }
@@ -124,7 +132,23 @@ internal sealed class CommitPipeline : IAsyncDisposable
         }
 
         await ((Task)reading).WaitAsync(deadline.Remaining(_clock), _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return reading.IsCompleted ? rejection with { Reread = await reading } : rejection;
+        if (!reading.IsCompleted)
+        {
+            return rejection;
+        }
+
+        NodeData?[]? nodes = await reading;
+        return rejection with { Reread = nodes };
+    }
+
+    private bool TryEnqueue(PendingWrite pending)
+    {
+        if (_loop.Stopping.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        return _waiting.TryAdd(pending);
     }
 
     /// <summary>Stops the pipeline. Writes that are still pending fail as not applied or as unknown, so drain requests first.</summary>
@@ -157,8 +181,15 @@ internal sealed class CommitPipeline : IAsyncDisposable
     private async Task SendQueuedAsync(CancellationToken stop)
     {
         await _work.Reader.ReadAsync(stop);
-        while (_waiting.Take(MaxBatchOperations, _limit.IsLowered ? _limit.Bytes / 2 : MaxBatchBytes) is { Count: > 0 } writes)
+        while (true)
         {
+            int maxBytes = _limit.IsLowered ? _limit.Bytes / 2 : MaxBatchBytes;
+            List<PendingWrite> writes = _waiting.Take(MaxBatchOperations, maxBytes);
+            if (writes.Count == 0)
+            {
+                return;
+            }
+
             Invariant.Check(_inFlight is null, "The sequence znode can settle only one batch at a time.");
             var batch = new Batch(writes);
             _inFlight = batch;

@@ -116,7 +116,9 @@ internal sealed class CommitPipelines : IAsyncDisposable
         {
             // Wait for the measurement here, where it delays no other write.
             TimeSpan remaining = deadline.Remaining(_clock);
-            if (!await _limit.MeasureAsync(remaining < _options.StoreDeadline ? remaining : _options.StoreDeadline, cancellationToken))
+            TimeSpan atMost = remaining < _options.StoreDeadline ? remaining : _options.StoreDeadline;
+            bool isMeasured = await _limit.MeasureAsync(atMost, cancellationToken);
+            if (!isMeasured)
             {
                 throw new StoreUnavailableException("The store did not respond in time.");
             }
@@ -145,16 +147,34 @@ internal sealed class CommitPipelines : IAsyncDisposable
             reservation?.RefundRate?.Invoke();
         }
 
-        return result is { Error: ErrorCode.NodeExists, Part: not null }
-            ? await WithOtherFailedPartsAsync(result, write, deadline)
-            : result;
+        if (result is { Error: ErrorCode.NodeExists, Part: not null })
+        {
+            return await WithOtherFailedPartsAsync(result, write, deadline);
+        }
+
+        return result;
     }
 
     /// <summary>Chooses a pipeline, and submits the write to it until the result is conclusive.</summary>
     private async Task<CommitResult> SubmitAsync(AtomicWrite write, Deadline deadline, CancellationToken cancellationToken)
     {
-        using BatchRouter.Route? route = _collisions.Contains(write.Resource) ? null : Router.Choose();
-        CommitPipeline pipeline = route is null ? _contended.MinBy(static candidate => candidate.Load)! : _common[route.Value.Index];
+        if (_collisions.Contains(write.Resource))
+        {
+            CommitPipeline leastLoaded = _contended.MinBy(static candidate => candidate.Load)!;
+            return await SubmitToAsync(leastLoaded, write, deadline, cancellationToken);
+        }
+
+        using BatchRouter.Route route = Router.Choose();
+        return await SubmitToAsync(_common[route.Index], write, deadline, cancellationToken);
+    }
+
+    private async Task<CommitResult> SubmitToAsync(
+        CommitPipeline pipeline,
+        AtomicWrite write,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
         CommitResult result;
         do
         {
@@ -177,8 +197,15 @@ internal sealed class CommitPipelines : IAsyncDisposable
         {
             Stat?[] nodes = await Task.WhenAll(creations.Select(creation => client.ExistsAsync(creation.Path, timeout.Token)));
             WritePart[] failed = [.. creations.Where((_, i) => nodes[i] is not null).Select(creation => creation.Part)];
-            Array.ForEach(failed, part => part.Complete(rejection));
-            return rejection with { OtherFailedParts = failed };
+            foreach (WritePart part in failed)
+            {
+                part.Complete(rejection);
+            }
+
+            return rejection with
+            {
+                OtherFailedParts = failed,
+            };
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException or ObjectDisposedException)
         {

@@ -17,11 +17,12 @@ internal sealed class ConflictPrefetch
     private readonly Task<Dictionary<string, Stat?>?> _nodes;
 
     /// <summary>Starts the reads. Call this right after sending the batch.</summary>
-    internal ConflictPrefetch(PendingWrite[] writes, ZooKeeperClient client, CancellationToken cancellationToken) =>
-        (_writes, _nodes) = (
-            writes,
-            ReadAsync(client, [.. writes.SelectMany(write => write.Write.Operations).SelectMany(NodesOf).Distinct()], cancellationToken)
-        );
+    internal ConflictPrefetch(PendingWrite[] writes, ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        _writes = writes;
+        string[] paths = [.. writes.SelectMany(write => write.Write.Operations).SelectMany(NodesOf).Distinct()];
+        _nodes = ReadAsync(client, paths, cancellationToken);
+    }
 
     /// <summary>Finds the writes that would certainly fail.</summary>
     /// <param name="rejected">The write that ZooKeeper has already rejected, which is skipped.</param>
@@ -82,11 +83,12 @@ internal sealed class ConflictPrefetch
         var own = new HashSet<string>();
         foreach ((int index, WriteOperation operation) in write.Operations.Index())
         {
-            if (changed.Contains(operation.Path) || !own.Add(operation.Path))
+            if (changed.Contains(operation.Path) || own.Contains(operation.Path))
             {
                 return null;
             }
 
+            own.Add(operation.Path);
             string parent = ParentOf(operation.Path);
             Stat? node = nodes[operation.Path];
             ErrorCode? error = operation switch

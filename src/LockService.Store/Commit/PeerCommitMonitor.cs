@@ -25,7 +25,11 @@ internal sealed class PeerCommitMonitor(StoreReader store, CoordinationOptions o
                 if (others.Length > 0)
                 {
                     var batch = new ReadBatch();
-                    Array.ForEach(others, sequence => batch.GetData($"{_parent}/{sequence}"));
+                    foreach (string sequence in others)
+                    {
+                        batch.GetData($"{_parent}/{sequence}");
+                    }
+
                     ReadBatchResult read = await client.ReadAsync(batch, token);
                     last = others.Select((_, i) => read.Data(i)?.Stat.ModifiedZxid ?? 0).Max();
                 }

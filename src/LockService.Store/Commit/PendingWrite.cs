@@ -70,8 +70,9 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
             return;
         }
 
+        bool isWithdrawn = TryWithdraw();
         _result.TrySetException(
-            TryWithdraw()
+            isWithdrawn
                 ? new StoreUnavailableException("The store did not respond in time.")
                 : new OutcomeUnknownException("The store's reply was lost or did not arrive in time.")
         );
@@ -94,7 +95,8 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
             write.OnCommit?.Invoke(result);
         }
 
-        if (!_result.TrySetResult(result) && result.Committed)
+        bool isLate = !_result.TrySetResult(result);
+        if (isLate && result.Committed)
         {
             write.OnLateCommit?.Invoke(result);
         }
@@ -107,7 +109,13 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
     {
         try
         {
-            ReadBatchResult read = await client.ReadAsync(write.Reread.Aggregate(new ReadBatch(), (batch, path) => batch.GetData(path)));
+            var batch = new ReadBatch();
+            foreach (string path in write.Reread)
+            {
+                batch.GetData(path);
+            }
+
+            ReadBatchResult read = await client.ReadAsync(batch);
             return [.. Enumerable.Range(0, write.Reread.Count).Select(read.Data)];
         }
         catch (Exception e) when (e is ZooKeeperException or ObjectDisposedException)

@@ -50,7 +50,12 @@ internal sealed class RecentTransactions(Func<long> allowance)
                     return;
                 }
 
-                eviction = _eviction = _eviction.IsCompleted ? EvictAsync(client, path, cancellationToken) : _eviction;
+                if (_eviction.IsCompleted)
+                {
+                    _eviction = EvictAsync(client, path, cancellationToken);
+                }
+
+                eviction = _eviction;
             }
 
             await eviction;
@@ -66,7 +71,8 @@ internal sealed class RecentTransactions(Func<long> allowance)
             _committed.Enqueue((zxid, bytes));
             while (IsEvicted(_committed.Peek().Zxid, zxid))
             {
-                _bytes -= _committed.Dequeue().Bytes;
+                long evictedBytes = _committed.Dequeue().Bytes;
+                _bytes -= evictedBytes;
             }
         }
     }

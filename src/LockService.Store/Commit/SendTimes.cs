@@ -36,7 +36,10 @@ internal sealed class SendTimes
         {
             foreach ((long own, long sentAt) in _latest)
             {
-                latest = own > 0 && own <= zxid && (latest is null || sentAt > latest) ? sentAt : latest;
+                if (own > 0 && own <= zxid && (latest is null || sentAt > latest))
+                {
+                    latest = sentAt;
+                }
             }
         }
 

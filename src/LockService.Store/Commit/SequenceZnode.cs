@@ -72,11 +72,13 @@ internal sealed class SequenceZnode(string pathPrefix, int maxVersion)
     /// </summary>
     internal async Task<(long Number, Stat Stat)?> ReadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        return
-            await StoreReader.GetLatestAsync(client, Path, cancellationToken) is { } node
-            && long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? (number, node.Stat)
-            : null;
+        NodeData? node = await StoreReader.GetLatestAsync(client, Path, cancellationToken);
+        if (node is null || !long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number))
+        {
+            return null;
+        }
+
+        return (number, node.Stat);
     }
 
     /// <summary>Deletes the znode at shutdown. Any attempt still in flight can then no longer be applied.</summary>

@@ -30,7 +30,11 @@ internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipe
         foreach (string[] paths in orphans.Select(name => $"{_parent}/{name}").Chunk(ChunkSize))
         {
             var batch = new ReadBatch();
-            Array.ForEach(paths, path => batch.GetData(path));
+            foreach (string path in paths)
+            {
+                batch.GetData(path);
+            }
+
             ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
             var write = new AtomicWrite(_parent);
             for (int i = 0; i < paths.Length; i++)

@@ -42,9 +42,20 @@ internal sealed class DocumentCleanup(
 
         // List the children before reading the document. If the document is re-created after the read, its new children then make the
         // deletion fail.
-        IReadOnlyList<string> children = kind.Policy.AllowsChildren ? await store.GetNamesAsync(path, CancellationToken.None) : [];
+        IReadOnlyList<string> children = [];
+        if (kind.Policy.AllowsChildren)
+        {
+            children = await store.GetNamesAsync(path, CancellationToken.None);
+        }
+
         NodeData?[] nodes = await reader.ReadNodesAsync(kind.Policy.NodesOf(path), Freshness.Quorum, deadline);
-        if (nodes[0] is not { } node || await reader.TryLoadAsync(kind, path, node, deadline) is not null || kind.IsForeign(node))
+        if (nodes[0] is not { } node)
+        {
+            return false;
+        }
+
+        DocumentNode<T>? readable = await reader.TryLoadAsync(kind, path, node, deadline);
+        if (readable is not null || kind.IsForeign(node))
         {
             return false;
         }
@@ -64,7 +75,8 @@ internal sealed class DocumentCleanup(
             write.Delete(path, node.Stat.Version);
         }
 
-        return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
+        CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+        return result.Committed;
     }
 
     /// <summary>

@@ -93,7 +93,11 @@ internal sealed class DocumentDeletion
         {
             AtomicWrite write = new AtomicWrite(_directory) { Session = _session }.SetData(_directory, _directoryData, directoryVersion);
             int firstDeletion = write.Operations.Count;
-            znodes.ForEach(znode => write.Delete(znode.Path, znode.Version));
+            foreach ((string path, int version) in znodes)
+            {
+                write.Delete(path, version);
+            }
+
             CommitResult result = await _pipelines.CommitAsync(write, cancellationToken);
             if (result.Committed)
             {

@@ -81,13 +81,11 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         return idempotency.RunAsync(
             key?.AsSingleWrite(),
             async (record, deadline) =>
-                toResult(
-                    await ChangeAsync(
-                        name,
-                        new DocumentChange<T, TOutcome>(apply, endsWrite, deadline, record) { RecordedAs = kind.Outcomes },
-                        cancellationToken
-                    )
-                ),
+            {
+                var change = new DocumentChange<T, TOutcome>(apply, endsWrite, deadline, record) { RecordedAs = kind.Outcomes };
+                DocumentResult<TOutcome> result = await ChangeAsync(name, change, cancellationToken);
+                return toResult(result);
+            },
             outcome =>
                 toResult(
                     new DocumentResult<TOutcome>(
@@ -117,7 +115,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(
             }
 
             WriterOf(name).Add(change);
-            return change.ResultOf(await change.WaitAsync(cancellationToken));
+            CommitResult? written = await change.WaitAsync(cancellationToken);
+            return change.ResultOf(written);
         }
         finally
         {
@@ -150,7 +149,13 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         }
         catch (WrongKindException)
         {
-            return await cleanup.DiscardUnreadableAsync(kind, name) ? removed : await remove();
+            bool isDiscarded = await cleanup.DiscardUnreadableAsync(kind, name);
+            if (isDiscarded)
+            {
+                return removed;
+            }
+
+            return await remove();
         }
     }
 

@@ -44,16 +44,23 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
     internal bool CanBeTrusted => Version is not (null or AnyVersion);
 
     /// <summary>Adds a write of new data, conditional on the version that was read. Empty data marks the document as removed.</summary>
-    internal AtomicWrite AddChangeTo(AtomicWrite write, ReadOnlyMemory<byte> data, string path, int previousBytes = 0) =>
-        Version switch
+    internal AtomicWrite AddChangeTo(AtomicWrite write, ReadOnlyMemory<byte> data, string path, int previousBytes = 0)
+    {
+        switch (Version)
         {
-            null => write.Create(path, data, CreateMode.Persistent),
+            case null:
+                return write.Create(path, data, CreateMode.Persistent);
+
             // The versions are used up, so delete the znode and, unless the data is empty, re-create it at version 0. This cannot cause the
             // ABA problem, because no instance still holds a version from 4 billion changes ago.
-            LastVersion when data.IsEmpty => write.Delete(path, LastVersion),
-            LastVersion => AddRecreationTo(write, data, path),
-            { } version => AddConditionTo(write, path).SetData(path, data, version, previousBytes),
-        };
+            case LastVersion when data.IsEmpty:
+                return write.Delete(path, LastVersion);
+            case LastVersion:
+                return AddRecreationTo(write, data, path);
+            case { } version:
+                return AddConditionTo(write, path).SetData(path, data, version, previousBytes);
+        }
+    }
 
     /// <summary>Adds the deletion of the znode, conditional on the version that was read.</summary>
     internal void AddRemovalTo(AtomicWrite write, string path)
@@ -90,6 +97,13 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
         return write.Delete(path, LastVersion).Create(path, data, CreateMode.Persistent);
     }
 
-    private AtomicWrite AddConditionTo(AtomicWrite write, string path) =>
-        DirectoryVersion is { } directoryVersion ? write.Check(path[..path.LastIndexOf('/')], directoryVersion) : write;
+    private AtomicWrite AddConditionTo(AtomicWrite write, string path)
+    {
+        if (DirectoryVersion is not { } directoryVersion)
+        {
+            return write;
+        }
+
+        return write.Check(path[..path.LastIndexOf('/')], directoryVersion);
+    }
 }

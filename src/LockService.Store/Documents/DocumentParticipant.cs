@@ -48,7 +48,8 @@ internal sealed class DocumentParticipant<T, TOutcome>(
         Decision<T, TOutcome> applied = change(Read());
         if (applied.IsEffective)
         {
-            (_isChanged, Current) = (true, Current with { Content = applied.Content, Zxid = null });
+            _isChanged = true;
+            Current = Current with { Content = applied.Content, Zxid = null };
         }
 
         return applied;
@@ -63,7 +64,12 @@ internal sealed class DocumentParticipant<T, TOutcome>(
 
     internal override bool TryLoadCached()
     {
-        if (IgnoresCache || _writer.TakeCached() is not { } known)
+        if (IgnoresCache)
+        {
+            return false;
+        }
+
+        if (_writer.TakeCached() is not { } known)
         {
             return false;
         }
@@ -123,7 +129,13 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     {
         string failed = write.Operations[rejection.FailedIndex].Path;
         reader.OnWriteFailed(Resource, failed);
-        if (failed == Resource || !await kind.Policy.TryResolveConflictAsync(Resource, write, rejection, _read.Content, _written, deadline))
+        bool isResolved = false;
+        if (failed != Resource)
+        {
+            isResolved = await kind.Policy.TryResolveConflictAsync(Resource, write, rejection, _read.Content, _written, deadline);
+        }
+
+        if (!isResolved)
         {
             await reader.EnsureDirectoryAsync(kind, deadline);
         }
@@ -133,6 +145,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     {
         _read = document;
         Current = document with { Content = kind.Policy.Refresh(document.Content) };
-        _isChanged = _isUsed = false;
+        _isUsed = false;
+        _isChanged = false;
     }
 }

@@ -90,8 +90,11 @@ internal sealed class DocumentReader(
         Deadline deadline
     )
     {
-        DocumentNode<T> document = await TryLoadAsync(kind, path, nodes[0], deadline)
-            ?? throw new WrongKindException(kind.ErrorOf(nodes[0]!));
+        DocumentNode<T>? loaded = await TryLoadAsync(kind, path, nodes[0], deadline);
+        if (loaded is not { } document)
+        {
+            throw new WrongKindException(kind.ErrorOf(nodes[0]!));
+        }
 
         // A directory that does not exist yet will be created with version 0.
         return document with
@@ -118,7 +121,8 @@ internal sealed class DocumentReader(
             async (client, token) =>
             {
                 NodeData? node = (await reads.GetDataAsync(client, [path], latest: true, token))[0];
-                return await TryLoadAsync(kind, client, path, node, token) ?? throw new WrongKindException(kind.ErrorOf(node!));
+                DocumentNode<T>? loaded = await TryLoadAsync(kind, client, path, node, token);
+                return loaded ?? throw new WrongKindException(kind.ErrorOf(node!));
             },
             cancellationToken
         );
@@ -171,9 +175,16 @@ internal sealed class DocumentReader(
             async (client, token) =>
             {
                 DirectoryIndex? index = await indexes.FindAsync(client, PathOf(kind), token);
-                IEnumerable<string> names = index is null
-                    ? page.NamesOf(await reads.GetNamesAsync(client, PathOf(kind), token))
-                    : page.NamesIn(index.Names);
+                IEnumerable<string> names;
+                if (index is null)
+                {
+                    names = page.NamesOf(await reads.GetNamesAsync(client, PathOf(kind), token));
+                }
+                else
+                {
+                    names = page.NamesIn(index.Names);
+                }
+
                 int nameCount = page.ReadAtOnce;
                 for (int attempt = 0; attempt < MaxListAttempts; attempt++)
                 {
@@ -184,7 +195,8 @@ internal sealed class DocumentReader(
                     ReadBatchResult snapshot;
                     if (index is null)
                     {
-                        snapshot = await client.ReadAsync(batch.GetChildren(PathOf(kind)), token);
+                        batch.GetChildren(PathOf(kind));
+                        snapshot = await client.ReadAsync(batch, token);
                         names = page.NamesOf(snapshot.Children(expected.Length + 1) ?? []);
                     }
                     else
@@ -206,10 +218,20 @@ internal sealed class DocumentReader(
                     long zxid = HighestZxid(snapshot, znodes: expected.Length + 1);
                     if (await TryReadMissedAsync(kind, client, [.. listed.Except(expected)], zxid, withRemoved, page, token) is { } missed)
                     {
+                        List<(string Name, DocumentNode<T> Document)> inSnapshot = await LoadAllAsync(
+                            kind,
+                            client,
+                            expected,
+                            snapshot,
+                            withRemoved,
+                            page,
+                            token
+                        );
+
                         // New names can push expected names out of the listed range. Beyond that range the snapshot may have gaps.
                         List<(string Name, DocumentNode<T> Document)> found =
                         [
-                            .. (await LoadAllAsync(kind, client, expected, snapshot, withRemoved, page, token))
+                            .. inSnapshot
                                 .Concat(missed)
                                 .Where(item => isLast || ResourceName.Order.Compare(item.Name, listed[^1]) <= 0)
                                 .OrderBy(item => item.Name, ResourceName.Order),
@@ -278,16 +300,11 @@ internal sealed class DocumentReader(
         string[] names,
         ListPage? page,
         CancellationToken cancellationToken
-    ) =>
-        await LoadAllAsync(
-            kind,
-            client,
-            names,
-            await client.ReadAsync(BatchOf(kind, names), cancellationToken),
-            withRemoved: false,
-            page,
-            cancellationToken
-        );
+    )
+    {
+        ReadBatchResult read = await client.ReadAsync(BatchOf(kind, names), cancellationToken);
+        return await LoadAllAsync(kind, client, names, read, withRemoved: false, page, cancellationToken);
+    }
 
     /// <summary>Reads documents that a snapshot did not ask for, and returns them as they were at the time of the snapshot.</summary>
     /// <remarks>
@@ -331,12 +348,16 @@ internal sealed class DocumentReader(
             }
         }
 
-        return
-        [
-            .. (await LoadAllAsync(kind, client, names, read, withRemoved, page, cancellationToken)).Where(item =>
-                !newer.Contains(item.Name)
-            ),
-        ];
+        List<(string Name, DocumentNode<T> Document)> loaded = await LoadAllAsync(
+            kind,
+            client,
+            names,
+            read,
+            withRemoved,
+            page,
+            cancellationToken
+        );
+        return loaded.FindAll(item => !newer.Contains(item.Name));
     }
 
     /// <summary>The zxid of the latest write that is visible in the first <paramref name="znodes"/> results of a read.</summary>

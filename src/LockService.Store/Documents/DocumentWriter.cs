@@ -71,7 +71,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
         foreach (DocumentChange<T> change in waiting)
         {
             count++;
-            records += change.Record is null ? 0 : 1;
+            if (change.Record is not null)
+            {
+                records++;
+            }
+
             if (change.EndsWrite || count == kind.Policy.MaxChangesPerWrite || records == MaxRecords)
             {
                 break;
@@ -113,7 +117,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
 
         // 3. Write.
-        if (await WriteAsync(proposal, turn, deadline) is not { } conflict)
+        Conflict? conflict = await WriteAsync(proposal, turn, deadline);
+        if (conflict is null)
         {
             return AttemptEnd.Done;
         }
@@ -128,7 +133,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
     {
         // The read that confirms a rejection needs no turn. If reads outlast a turn, each new turn would yield only cached state again, and
         // the rejection would never be confirmed (a livelock).
-        bool isNewTurn = previous != AttemptEnd.Unconfirmed && await turn.WaitAsync(deadline);
+        bool isNewTurn = false;
+        if (previous != AttemptEnd.Unconfirmed)
+        {
+            isNewTurn = await turn.WaitAsync(deadline);
+        }
+
         ZooKeeperClient session = Session;
         DocumentNode<T>? cached = TakeCached();
         if (isNewTurn)
@@ -140,10 +150,16 @@ internal sealed class DocumentWriter<T, TOutcome>(
             ExtendBatch();
         }
 
+        if (cached is not null)
+        {
+            return new Basis(cached.Value, IsCached: true, session);
+        }
+
         // A read that follows a failed write is linearizable by itself, because that write went through a quorum after the changes had
         // arrived.
         Freshness freshness = previous == AttemptEnd.Conflict ? Freshness.Session : Freshness.Quorum;
-        return new Basis(cached ?? await ReadAsync(freshness, deadline), IsCached: cached is not null, session);
+        DocumentNode<T> document = await ReadAsync(freshness, deadline);
+        return new Basis(document, IsCached: false, session);
     }
 
     /// <summary>Step 2: applies the changes that fit into one write, in arrival order.</summary>
@@ -176,7 +192,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
         if (BuildWrite(proposal) is not { } write)
         {
             Cache(proposal.Before, proposal.Basis.Session);
-            proposal.Changes.ForEach(static change => change.TrySetResult(null));
+            foreach (DocumentChange<T> change in proposal.Changes)
+            {
+                change.TrySetResult(null);
+            }
+
             return null;
         }
 
@@ -225,7 +245,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
         await RemoveCauseAsync(conflict, proposal, deadline);
         if (conflict.Rejection.Reread is { } nodes)
         {
-            Cache(await reader.LoadAsync(kind, path, nodes, deadline), proposal.Basis.Session);
+            DocumentNode<T> current = await reader.LoadAsync(kind, path, nodes, deadline);
+            Cache(current, proposal.Basis.Session);
         }
     }
 
@@ -277,7 +298,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
         Cache(kind.After(proposal.Before, proposal.After, written), proposal.Basis.Session);
         kind.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, written);
-        proposal.Changes.ForEach(change => change.TrySetResult(written));
+        foreach (DocumentChange<T> change in proposal.Changes)
+        {
+            change.TrySetResult(written);
+        }
     }
 
     /// <summary>
@@ -302,12 +326,20 @@ internal sealed class DocumentWriter<T, TOutcome>(
             throw new StoreUnavailableException($"ZooKeeper rejected a write to {kind.Name}: {rejection.Error}.");
         }
 
-        if (
-            conflict.FailedPath != path
-            && await kind.Policy.TryResolveConflictAsync(path, write, rejection, proposal.Before.Content, proposal.After, deadline)
-        )
+        if (conflict.FailedPath != path)
         {
-            return;
+            bool isResolved = await kind.Policy.TryResolveConflictAsync(
+                path,
+                write,
+                rejection,
+                proposal.Before.Content,
+                proposal.After,
+                deadline
+            );
+            if (isResolved)
+            {
+                return;
+            }
         }
 
         optimisticCreate?.RecordConflict(rejection.Error == ErrorCode.NodeExists);
@@ -339,8 +371,18 @@ internal sealed class DocumentWriter<T, TOutcome>(
         bool expectsRelease = kind.Policy.IsAboutToChange(path, cached.Document.Content);
         bool isDoubtful = (expectsRelease || cached.Document.Version == 0) && !kind.Policy.IsWatched(cached.Document.Content);
         bool delays = expectsRelease && !_busyUntil.HasPassed(Clock);
-        Task collecting = delays ? CollectAsync(_busyUntil.Remaining(Clock), Clock) : Task.CompletedTask;
-        Task checking = isDoubtful ? StopDelayIfReleasedAsync(cached, deadline) : Task.CompletedTask;
+        Task collecting = Task.CompletedTask;
+        if (delays)
+        {
+            collecting = CollectAsync(_busyUntil.Remaining(Clock), Clock);
+        }
+
+        Task checking = Task.CompletedTask;
+        if (isDoubtful)
+        {
+            checking = StopDelayIfReleasedAsync(cached, deadline);
+        }
+
         await collecting;
         if (CurrentBatch.TrueForAll(static change => change.MayBeDelayed))
         {
@@ -406,8 +448,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    private async Task<DocumentNode<T>> ReadAsync(Freshness freshness, Deadline deadline) =>
-        await reader.LoadAsync(kind, path, await reader.ReadNodesAsync(_nodes, freshness, deadline), deadline);
+    private async Task<DocumentNode<T>> ReadAsync(Freshness freshness, Deadline deadline)
+    {
+        NodeData?[] nodes = await reader.ReadNodesAsync(_nodes, freshness, deadline);
+        return await reader.LoadAsync(kind, path, nodes, deadline);
+    }
 
     /// <summary>How an attempt ended, which determines how the next attempt reads the document.</summary>
     private enum AttemptEnd

@@ -55,7 +55,12 @@ internal sealed class Tombstones(
         // A large directory is not listed in every sweep (see SweepPace). The sweeps in between read only the tombstones that are already
         // known.
         bool isScan = _pace.IsScanDue();
-        IReadOnlyCollection<string> candidates = isScan ? await store.GetNamesAsync(directory, cancellationToken) : _seen.Keys;
+        IReadOnlyCollection<string> candidates = _seen.Keys;
+        if (isScan)
+        {
+            candidates = await store.GetNamesAsync(directory, cancellationToken);
+        }
+
         foreach (string[] names in candidates.Chunk(Math.Min(BatchSize, ReadAtOnce)))
         {
             foreach ((string name, Stat stat, bool isObsolete) in await FindAsync(names, cancellationToken))
@@ -84,14 +89,22 @@ internal sealed class Tombstones(
             async (client, token) =>
             {
                 var batch = new ReadBatch();
-                Array.ForEach(names, name => batch.GetData($"{directory}/{name}"));
+                foreach (string name in names)
+                {
+                    batch.GetData($"{directory}/{name}");
+                }
+
                 ReadBatchResult read = await client.ReadAsync(batch, token);
                 var nodes = names
                     .Index()
                     .Where(name => read.Error(name.Index) == ErrorCode.Ok)
                     .Select(name => (Name: name.Item, Node: read.Data(name.Index)!))
                     .ToList();
-                nodes.ForEach(found => Inspect?.Invoke(found.Name, found.Node));
+                foreach ((string name, NodeData node) in nodes)
+                {
+                    Inspect?.Invoke(name, node);
+                }
+
                 return nodes
                     .Where(found => MayBeDeleted(found.Node))
                     .Select(found => (found.Name, found.Node.Stat, IsObsolete(found.Node)))

@@ -26,7 +26,8 @@ internal sealed class EventLog<TEvent>
         TaskCompletionSource grown;
         lock (_gate)
         {
-            next.Id = IdOf(++_end);
+            _end++;
+            next.Id = IdOf(_end);
             _events.Enqueue(next);
             if (_events.Count > Capacity)
             {

@@ -145,8 +145,17 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
         Task<bool> readable = Task.FromResult(true);
         Task wakeUp = Task.CompletedTask;
         Deadline nextTick = Deadline.After(TimeSpan.Zero, _clock);
-        while (!readable.IsCompleted || await readable)
+        while (true)
         {
+            if (readable.IsCompleted)
+            {
+                bool isWatchOpen = await readable;
+                if (!isWatchOpen)
+                {
+                    return;
+                }
+            }
+
             Action[] captures = TakeCaptures(out Task captureRequested);
             if (captures.Length > 0)
             {
@@ -173,15 +182,27 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
                 await ApplyAsync(client, reads, [.. batch]);
             }
 
-            Array.ForEach(captures, capture => capture());
+            foreach (Action capture in captures)
+            {
+                capture();
+            }
+
             if (nextTick.HasPassed(_clock))
             {
                 nextTick = Deadline.After(s_tickInterval, _clock);
                 OnTick();
             }
 
-            readable = readable.IsCompleted ? watch.WaitToReadAsync(_loop.Stopping).AsTask() : readable;
-            wakeUp = wakeUp.IsCompleted ? Task.WhenAny(readable, captureRequested) : wakeUp;
+            if (readable.IsCompleted)
+            {
+                readable = watch.WaitToReadAsync(_loop.Stopping).AsTask();
+            }
+
+            if (wakeUp.IsCompleted)
+            {
+                wakeUp = Task.WhenAny(readable, captureRequested);
+            }
+
             await wakeUp.WaitAsync(s_tickInterval, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -188,7 +188,8 @@ internal sealed class FeedRegistry<TEvent>(
             entry.Listeners--;
             if (entry.Listeners == 0)
             {
-                int departure = ++entry.Departures;
+                entry.Departures++;
+                int departure = entry.Departures;
                 background.Start("closing an unused event feed", () => CloseLaterAsync(directory, entry, departure));
             }
         }
@@ -200,12 +201,12 @@ internal sealed class FeedRegistry<TEvent>(
         lock (_gate)
         {
             // During shutdown, DisposeAsync closes the remaining feeds.
-            if (
-                lifetime.Stopping.IsCancellationRequested
-                || entry.Listeners > 0
-                || entry.Departures != departure
-                || !_entries.Remove(directory)
-            )
+            if (lifetime.Stopping.IsCancellationRequested || entry.Listeners > 0 || entry.Departures != departure)
+            {
+                return;
+            }
+
+            if (!_entries.Remove(directory))
             {
                 return;
             }

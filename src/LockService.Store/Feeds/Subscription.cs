@@ -104,7 +104,11 @@ public sealed class Subscription<TEvent> : IDisposable
         _position += next.Length;
         _needsResync = next.Length < events.Count;
         next = [.. next.Where(IsWanted)];
-        IsOver |= Array.Exists(next, item => IsLast(item));
+        if (Array.Exists(next, item => IsLast(item)))
+        {
+            IsOver = true;
+        }
+
         return next;
     }
 

@@ -74,10 +74,15 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : W
 
     /// <summary>Extracts the outcome from the stored record.</summary>
     /// <exception cref="IdempotencyMismatchException">The record belongs to a different request with the same key.</exception>
-    internal StoredOutcome OutcomeIn(NodeData node) =>
-        node.Data.Span.StartsWith(request.Fingerprint)
-            ? new StoredOutcome(node.Data[request.Fingerprint.Length..], node.Stat)
-            : throw new IdempotencyMismatchException();
+    internal StoredOutcome OutcomeIn(NodeData node)
+    {
+        if (!node.Data.Span.StartsWith(request.Fingerprint))
+        {
+            throw new IdempotencyMismatchException();
+        }
+
+        return new StoredOutcome(node.Data[request.Fingerprint.Length..], node.Stat);
+    }
 }
 
 /// <summary>The recorded outcome of a request.</summary>

@@ -68,8 +68,15 @@ internal sealed class IdempotentRequests(
 
     /// <summary>Executes a request whose recorded outcome can be replayed without further reads or writes.</summary>
     /// <inheritdoc cref="RunAsync{T}(KeyedRequest, Func{IdempotencyRecord, Deadline, Task{T}}, Func{StoredOutcome, Deadline, Task{ValueTuple{T, bool}}}, Predicate{T})"/>
-    internal Task<T> RunAsync<T>(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, T> replay) =>
-        key is null ? attempt(null, NewDeadline()) : RunAsync(key, attempt, (outcome, _) => Task.FromResult((replay(outcome), true)));
+    internal Task<T> RunAsync<T>(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, T> replay)
+    {
+        if (key is null)
+        {
+            return attempt(null, NewDeadline());
+        }
+
+        return RunAsync(key, attempt, (outcome, _) => Task.FromResult((replay(outcome), true)));
+    }
 
     /// <summary>Executes a request, with or without an idempotency key.</summary>
     /// <param name="key">The key, or null to call only <paramref name="attempt"/>.</param>
@@ -93,7 +100,15 @@ internal sealed class IdempotentRequests(
         Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
         Func<StoredOutcome, Deadline, Task<(T Result, bool Holds)>> replay,
         Predicate<T>? provesNoRecord = null
-    ) => key is null ? attempt(null, NewDeadline()) : RunKeyedAsync(key, attempt, replay, provesNoRecord);
+    )
+    {
+        if (key is null)
+        {
+            return attempt(null, NewDeadline());
+        }
+
+        return RunKeyedAsync(key, attempt, replay, provesNoRecord);
+    }
 
     /// <summary>
     /// Runs an attempt that may wait before its write, and reads the record at the same time. If the record exists, the wait is cancelled,
@@ -113,9 +128,16 @@ internal sealed class IdempotentRequests(
 
         // If the read fails, the attempt continues. Its write, or the read after its timeout, still finds the record.
         await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        bool isRecorded = lookup.IsCompletedSuccessfully
-            ? await lookup is not null
-            : lookup.Exception?.InnerException is IdempotencyMismatchException;
+        bool isRecorded;
+        if (lookup.IsCompletedSuccessfully)
+        {
+            isRecorded = await lookup is not null;
+        }
+        else
+        {
+            isRecorded = lookup.Exception?.InnerException is IdempotencyMismatchException;
+        }
+
         if (!isRecorded || waiting.IsCompleted)
         {
             return await waiting;
@@ -163,8 +185,18 @@ internal sealed class IdempotentRequests(
         try
         {
             Deadline deadline = NewDeadline();
-            bool readsFirst = !key.IsSingleWrite || _retries.IsLikelyRetry(key);
-            StoredOutcome? outcome = readsFirst ? await FindAsync(NewRecord(key), deadline) : null;
+            bool readsFirst = true;
+            if (key.IsSingleWrite)
+            {
+                readsFirst = _retries.IsLikelyRetry(key);
+            }
+
+            StoredOutcome? outcome = null;
+            if (readsFirst)
+            {
+                outcome = await FindAsync(NewRecord(key), deadline);
+            }
+
             while (outcome is null)
             {
                 IdempotencyRecord record = NewRecord(key);
@@ -205,7 +237,8 @@ internal sealed class IdempotentRequests(
 
             try
             {
-                (T replayed, key.Replayed) = await replay(outcome, NewDeadline());
+                (T replayed, bool holds) = await replay(outcome, NewDeadline());
+                key.Replayed = holds;
                 return replayed;
             }
             catch (JsonException)
@@ -238,9 +271,12 @@ internal sealed class IdempotentRequests(
             _knownShards.Clear();
         }
 
-        return record.Collided || record.Rejection == ErrorCode.Ok
-            ? result
-            : throw new StoreUnavailableException($"ZooKeeper rejected the request's idempotency record: {record.Rejection}.");
+        if (!record.Collided && record.Rejection != ErrorCode.Ok)
+        {
+            throw new StoreUnavailableException($"ZooKeeper rejected the request's idempotency record: {record.Rejection}.");
+        }
+
+        return result;
     }
 
     /// <summary>
@@ -264,7 +300,11 @@ internal sealed class IdempotentRequests(
 
     private Task<StoredOutcome?> FindInSyncAsync(IdempotencyRecord record) =>
         store.ReadAsync(
-            async (client, token) => Outcome(record, (await reads.GetDataAsync(client, [record.Path], latest: true, token))[0]),
+            async (client, token) =>
+            {
+                NodeData?[] nodes = await reads.GetDataAsync(client, [record.Path], latest: true, token);
+                return Outcome(record, nodes[0]);
+            },
             NewDeadline()
         );
 

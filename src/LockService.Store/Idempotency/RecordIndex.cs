@@ -42,7 +42,11 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
         }
 
         var batch = new ReadBatch();
-        Array.ForEach(paths, path => batch.GetData(path));
+        foreach (string path in paths)
+        {
+            batch.GetData(path);
+        }
+
         ReadBatchResult read = await ReadAsync(batch, paths.Length, claim, cancellationToken);
         long zxid = 0;
         List<Shard> changed = [];
@@ -55,7 +59,8 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
 
             if (!_shards.TryGetValue(paths[i], out Shard? shard))
             {
-                _shards[paths[i]] = shard = new Shard(paths[i]);
+                shard = new Shard(paths[i]);
+                _shards[paths[i]] = shard;
             }
 
             long childrenZxid = read.Data(i)!.Stat.ChildrenZxid;
@@ -108,7 +113,11 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     private async Task ListAsync(Shard[] shards, int claim, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
-        Array.ForEach(shards, shard => batch.GetChildren(shard.Path).GetData(shard.Path));
+        foreach (Shard shard in shards)
+        {
+            batch.GetChildren(shard.Path).GetData(shard.Path);
+        }
+
         ReadBatchResult listing = await ReadAsync(batch, 2 * shards.Length, claim, cancellationToken);
         Stat?[] stats = [.. shards.Select((_, i) => listing.Data((2 * i) + 1)?.Stat)];
         List<Unread> unread = [];
@@ -119,7 +128,12 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
             bool mayBeLarge = stats[i]?.Version != (shard.Listed?.Version ?? 0);
             foreach (string[] chunk in names.Chunk(PipelinedRequests))
             {
-                int[]? sizes = mayBeLarge ? await ReadSizesAsync(shard, chunk, cancellationToken) : null;
+                int[]? sizes = null;
+                if (mayBeLarge)
+                {
+                    sizes = await ReadSizesAsync(shard, chunk, cancellationToken);
+                }
+
                 unread.AddRange(chunk.Select((name, index) => new Unread(shard, name, sizes?[index] ?? RecordTotals.SmallRecordBytes)));
             }
         }
@@ -153,7 +167,11 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     private async Task ReadRecordsAsync(List<Unread> records, int claim, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
-        records.ForEach(record => batch.GetData($"{record.Shard.Path}/{record.Name}"));
+        foreach (Unread record in records)
+        {
+            batch.GetData($"{record.Shard.Path}/{record.Name}");
+        }
+
         ReadBatchResult read = await ReadAsync(batch, records.Count, claim, cancellationToken);
         for (int i = 0; i < records.Count; i++)
         {
@@ -178,9 +196,12 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     {
         batch.GetData(_parent);
         ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
-        return read.Data(count)?.Stat.Version == claim
-            ? read
-            : throw new StoreUnavailableException("Another instance has taken over the expiry of idempotency records.");
+        if (read.Data(count)?.Stat.Version != claim)
+        {
+            throw new StoreUnavailableException("Another instance has taken over the expiry of idempotency records.");
+        }
+
+        return read;
     }
 
     private readonly record struct Entry(long CreatedZxid, int DataBytes);
@@ -202,7 +223,10 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
             string[] added = [.. names.Where(name => !Entries.ContainsKey(name))];
             if (names.Count - added.Length < Entries.Count)
             {
-                Entries.Keys.Except(names).ToList().ForEach(name => Entries.Remove(name));
+                foreach (string name in Entries.Keys.Except(names).ToList())
+                {
+                    Entries.Remove(name);
+                }
             }
 
             return added;

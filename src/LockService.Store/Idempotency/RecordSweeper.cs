@@ -78,7 +78,8 @@ internal sealed class RecordSweeper(
 
         long zxid = await _index.RefreshAsync(read.Children(1) ?? [], _claim!.Value, cancellationToken);
         _ages.Observe(zxid);
-        (RecordTotals totals, List<ExpiredRecord> expired) = _index.Scan(zxid, _ages.Expire());
+        long expiredZxid = _ages.Expire();
+        (RecordTotals totals, List<ExpiredRecord> expired) = _index.Scan(zxid, expiredZxid);
         foreach (ExpiredRecord[] records in expired.Chunk(DeletesPerWrite))
         {
             totals = await DeleteAsync(records, totals, cancellationToken);
@@ -135,7 +136,11 @@ internal sealed class RecordSweeper(
         };
         int version = _claim!.Value;
         AtomicWrite write = new AtomicWrite(_parent) { IsExempt = true }.SetData(_parent, Encode(remaining), version);
-        Array.ForEach(records, record => write.Delete($"{record.ShardPath}/{record.Name}", -1));
+        foreach (ExpiredRecord record in records)
+        {
+            write.Delete($"{record.ShardPath}/{record.Name}", -1);
+        }
+
         _claim = null;
         CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
         if (!result.Committed)
@@ -144,7 +149,11 @@ internal sealed class RecordSweeper(
         }
 
         _claim = version + 1;
-        Array.ForEach(records, _index.Remove);
+        foreach (ExpiredRecord record in records)
+        {
+            _index.Remove(record);
+        }
+
         return remaining;
     }
 }

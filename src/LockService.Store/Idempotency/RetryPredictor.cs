@@ -20,7 +20,11 @@ internal sealed class RetryPredictor(TimeProvider clock)
     private static string Account => StoreAccount.CurrentId ?? "";
 
     /// <summary>Returns the guess, and remembers the key.</summary>
-    internal bool IsLikelyRetry(KeyedRequest key) => Remember(key) || _replayingAccounts.Contains(Account);
+    internal bool IsLikelyRetry(KeyedRequest key)
+    {
+        bool wasKnown = Remember(key);
+        return wasKnown || _replayingAccounts.Contains(Account);
+    }
 
     /// <summary>Records that a request turned out to be a retry only after its write had been attempted.</summary>
     internal void OnMissed() => _replayingAccounts.RecordConflict(Account);

@@ -95,7 +95,15 @@ internal sealed partial class InstanceLifetime(BackgroundWork background, TimePr
     {
         long limit = (long)(s_unreadyLimit / s_checkInterval);
         _failedChecks = isReady ? 0 : _failedChecks + 1;
-        _slowChecks = Math.Clamp(_slowChecks + (isReady && !isSlow ? -1 : 1), 0, limit);
+        if (isReady && !isSlow)
+        {
+            _slowChecks = Math.Max(_slowChecks - 1, 0);
+        }
+        else
+        {
+            _slowChecks = Math.Min(_slowChecks + 1, limit);
+        }
+
         _probationLeft = _slowChecks == limit ? s_probation : _probationLeft - s_checkInterval;
         InstanceHealth ifReady = _probationLeft > TimeSpan.Zero ? InstanceHealth.Slow : InstanceHealth.Healthy;
         InstanceHealth health = _failedChecks >= limit ? InstanceHealth.Unready : ifReady;

@@ -94,9 +94,13 @@ internal sealed class InstanceRegistry(
 
         // An unready instance has sent its waiters away, but may be too slow to remove them from their queues. Each would be granted the
         // lock, and block it for a TTL. Deleting the znode that they refer to takes only one request.
-        if (name is null && liveness.ForgetOwnId() is { } waitersZnode)
+        if (name is null)
         {
-            _obsolete.Add(waitersZnode);
+            string? waitersZnode = liveness.ForgetOwnId();
+            if (waitersZnode is not null)
+            {
+                _obsolete.Add(waitersZnode);
+            }
         }
 
         try

@@ -231,7 +231,13 @@ internal sealed class SharedClock(
             _writtenSeenAt = LocalMs();
         }
 
-        if (IsKnown || (!isQuestion && AcceptAnswer(value, stat)))
+        bool canFollow = IsKnown;
+        if (!canFollow && !isQuestion)
+        {
+            canFollow = AcceptAnswer(value, stat);
+        }
+
+        if (canFollow)
         {
             // Follow (step 2 in the class remarks): update the estimate from the value that was just read.
             long now = Math.Max(value, Now - DriftMs);
@@ -241,7 +247,12 @@ internal sealed class SharedClock(
             // Write the time: at once if another instance has asked for it (step 3), and otherwise when the next tick is due and no other
             // instance has written first (step 1).
             long tickMs = elected() ? TickMs : BackupTickMs;
-            bool hasChanged = !isQuestion && await WaitForChangeAsync(watch, value + tickMs - now, stop);
+            bool hasChanged = false;
+            if (!isQuestion)
+            {
+                hasChanged = await WaitForChangeAsync(watch, value + tickMs - now, stop);
+            }
+
             if (!hasChanged && IsKnown)
             {
                 await WriteTimeAsync(client, Now, stat.Version, stop);
@@ -319,7 +330,13 @@ internal sealed class SharedClock(
         long value = Math.Max(1, Now);
         long sentAt = LocalMs();
         byte[] data = Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture));
-        if (await NodeTree.EnsureAsync(client, _path, data, stop) && await client.ExistsAsync(_path, stop) is { } stat)
+        bool isCreated = await NodeTree.EnsureAsync(client, _path, data, stop);
+        if (!isCreated)
+        {
+            return;
+        }
+
+        if (await client.ExistsAsync(_path, stop) is { } stat)
         {
             Synchronize(value - sentAt, sentAt + MaxLeadMs, stat);
         }

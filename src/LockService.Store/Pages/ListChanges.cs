@@ -22,7 +22,15 @@ internal static class ListChanges
                 origin++;
             }
 
-            (origins[i], next) = origin < before.Length ? (origin, origin + 1) : (-1, next);
+            if (origin < before.Length)
+            {
+                origins[i] = origin;
+                next = origin + 1;
+            }
+            else
+            {
+                origins[i] = -1;
+            }
         }
 
         return origins;

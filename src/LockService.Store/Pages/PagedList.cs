@@ -60,7 +60,13 @@ internal sealed class PagedList<T>(JsonTypeInfo<StoredPage<T>> json, Func<T, int
                 continue;
             }
 
-            if (data is null || (data.Parsed ??= Parse(name, data)) is not PageEntry<T>[] page)
+            if (data is null)
+            {
+                return null;
+            }
+
+            data.Parsed ??= Parse(name, data);
+            if (data.Parsed is not PageEntry<T>[] page)
             {
                 return null;
             }
@@ -123,7 +129,11 @@ internal sealed class PagedList<T>(JsonTypeInfo<StoredPage<T>> json, Func<T, int
         }
 
         (List<PageEntry<T>[]> deleted, List<PageEntry<T>[]> created) = ListChanges.Between(before?.Pages ?? [], after?.Pages ?? []);
-        deleted.ForEach(page => write.Delete(new PageName(before!.Id, NumberOf(page)).PathIn(document), -1));
+        foreach (PageEntry<T>[] page in deleted)
+        {
+            write.Delete(new PageName(before!.Id, NumberOf(page)).PathIn(document), -1);
+        }
+
         foreach (PageEntry<T>[] page in created)
         {
             var content = new StoredPage<T>(Array.ConvertAll(page, static entry => entry.Position), ItemsOf(page));
@@ -195,7 +205,10 @@ internal sealed class PagedList<T>(JsonTypeInfo<StoredPage<T>> json, Func<T, int
 
         for (int i = 0; i < entries.Length; i++)
         {
-            entries[i] = dissolved.Contains(entries[i].Page) ? entries[i] with { Page = null } : entries[i];
+            if (dissolved.Contains(entries[i].Page))
+            {
+                entries[i] = entries[i] with { Page = null };
+            }
         }
 
         double FillOf(PageEntry<T>[] page) => (double)BitOperations.PopCount((ulong)live.GetValueOrDefault(NumberOf(page))) / page.Length;

@@ -60,10 +60,12 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
                 if (BucketOf(cost.Account) is { } own)
                 {
                     bytes = Math.Min(bytes, own.Free);
-                    taken.Add((own, own.Add(cost.RateBytes, mayOverfill: cost.IsRateLimited)));
+                    double addedToOwn = own.Add(cost.RateBytes, mayOverfill: cost.IsRateLimited);
+                    taken.Add((own, addedToOwn));
                 }
 
-                taken.Add((_shared, _shared.Add(bytes, mayOverfill: cost.IsRateLimited)));
+                double addedToShared = _shared.Add(bytes, mayOverfill: cost.IsRateLimited);
+                taken.Add((_shared, addedToShared));
             }
         }
 
@@ -71,7 +73,10 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
         {
             lock (_gate)
             {
-                taken.ForEach(static part => part.Bucket.Remove(part.Bytes));
+                foreach ((Bucket bucket, double bytes) in taken)
+                {
+                    bucket.Remove(bytes);
+                }
             }
         };
     }
@@ -98,7 +103,8 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
                 _accounts.Clear();
             }
 
-            _accounts[account] = bucket = new Bucket(clock);
+            bucket = new Bucket(clock);
+            _accounts[account] = bucket;
         }
 
         return bucket;

@@ -98,20 +98,30 @@ internal sealed class SampledMeter : UsageMeter
     /// </summary>
     internal void Add(long amount, UsageSample subject)
     {
-        bool startsSync;
-        bool schedulesSync;
+        bool startsSync = false;
+        bool schedulesSync = false;
         lock (_gate)
         {
-            for (_written += amount; _nextSample < _written; _nextSample = RandomPositionIn((_nextSample / _weight) + 1))
+            _written += amount;
+            while (_nextSample < _written)
             {
                 if (_pending.Count < MaxPending)
                 {
                     _pending.Add((RandomSource.Hex(16), subject));
                 }
+
+                _nextSample = RandomPositionIn((_nextSample / _weight) + 1);
             }
 
-            startsSync = _pending.Count >= _step && TrySet(ref _isSyncStarted);
-            schedulesSync = _pending.Count > 0 && TrySet(ref _isSyncScheduled);
+            if (_pending.Count >= _step)
+            {
+                startsSync = TrySet(ref _isSyncStarted);
+            }
+
+            if (_pending.Count > 0)
+            {
+                schedulesSync = TrySet(ref _isSyncScheduled);
+            }
         }
 
         if (startsSync)
@@ -132,12 +142,15 @@ internal sealed class SampledMeter : UsageMeter
     protected override async ValueTask RefreshIfStaleAsync(long limit, CancellationToken cancellationToken)
     {
         bool isUnknown;
-        bool startsSync;
+        bool startsSync = false;
         lock (_gate)
         {
             _step = Math.Max(1, limit / _weight / 16);
             isUnknown = _syncedAt is null;
-            startsSync = !isUnknown && IsOlder(_syncedAt, s_syncInterval) && TrySet(ref _isSyncStarted);
+            if (!isUnknown && IsOlder(_syncedAt, s_syncInterval))
+            {
+                startsSync = TrySet(ref _isSyncStarted);
+            }
         }
 
         if (isUnknown)
@@ -201,7 +214,10 @@ internal sealed class SampledMeter : UsageMeter
             _storedCount = count;
             _countAfterPrune = prunes ? count : Math.Min(count, _countAfterPrune);
             _syncedAt = _clock.GetTimestamp();
-            _prunedAt = prunes ? _syncedAt : _prunedAt;
+            if (prunes)
+            {
+                _prunedAt = _syncedAt;
+            }
         }
     }
 

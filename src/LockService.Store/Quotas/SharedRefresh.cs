@@ -20,10 +20,19 @@ internal sealed class SharedRefresh(BackgroundWork background, Func<Task> refres
     protected override async Task ProcessBatchAsync()
     {
         await refresh();
-        CurrentBatch.ForEach(request => request.TrySetResult(true));
+        foreach (Request request in CurrentBatch)
+        {
+            request.TrySetResult(true);
+        }
     }
 
-    protected override void Fail(Exception failure) => CurrentBatch.ForEach(request => request.TrySetException(failure));
+    protected override void Fail(Exception failure)
+    {
+        foreach (Request request in CurrentBatch)
+        {
+            request.TrySetException(failure);
+        }
+    }
 
     internal sealed class Request : BatchedRequest<bool>;
 }

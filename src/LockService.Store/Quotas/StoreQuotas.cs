@@ -265,13 +265,18 @@ internal sealed class StoreQuotas
     )
     {
         long share = Limits.ShareOf(quota.Limit);
-        if (quota.Own is { } own && !await reservation.TryAddAsync(own, amount, share, cancellationToken))
+        if (quota.Own is { } own)
         {
-            string advice = $"Raising {Limits.MemorySetting} also enlarges every principal's share.";
-            throw Reject($"{quota.What} of one principal", own.Used, share, StoreLimits.ShareSetting, advice);
+            bool fitsShare = await reservation.TryAddAsync(own, amount, share, cancellationToken);
+            if (!fitsShare)
+            {
+                string advice = $"Raising {Limits.MemorySetting} also enlarges every principal's share.";
+                throw Reject($"{quota.What} of one principal", own.Used, share, StoreLimits.ShareSetting, advice);
+            }
         }
 
-        if (!await reservation.TryAddAsync(quota.Total, amount, quota.Limit, cancellationToken))
+        bool fitsTotal = await reservation.TryAddAsync(quota.Total, amount, quota.Limit, cancellationToken);
+        if (!fitsTotal)
         {
             throw Reject(quota.What, quota.Total.Used, quota.Limit, Limits.MemorySetting, Limits.MemoryAdvice);
         }
@@ -310,7 +315,16 @@ internal sealed class StoreQuotas
 
         public void Dispose()
         {
-            _held?.ForEach(static held => held.Meter.Release(held.Amount));
+            if (_held is null)
+            {
+                return;
+            }
+
+            foreach ((UsageMeter meter, long amount) in _held)
+            {
+                meter.Release(amount);
+            }
+
             _held = null;
         }
 
@@ -321,7 +335,8 @@ internal sealed class StoreQuotas
                 return false;
             }
 
-            (_held ??= []).Add((meter, amount));
+            _held ??= [];
+            _held.Add((meter, amount));
             return true;
         }
     }

@@ -98,9 +98,14 @@ internal sealed partial class StoreUsage
             async (client, token) =>
             {
                 var batch = new ReadBatch();
-                Array.ForEach(kinds, kind => batch.GetData($"{_root}/{kind.Kind}"));
+                foreach ((string kind, _, _) in kinds)
+                {
+                    batch.GetData($"{_root}/{kind}");
+                }
+
                 Task<NodeUsage> statistics = ReadStatisticsAsync(client, token);
-                Task<ReadBatchResult> directories = client.ReadAsync(batch.GetData(RecordTotals.PathOf(_root)), token);
+                batch.GetData(RecordTotals.PathOf(_root));
+                Task<ReadBatchResult> directories = client.ReadAsync(batch, token);
                 await Task.WhenAll(statistics, directories);
                 return (await statistics, await directories);
             },
@@ -140,7 +145,11 @@ internal sealed partial class StoreUsage
         {
             for (int attempt = 0; attempt < 2; attempt++)
             {
-                _statisticsPath ??= await client.CountUsageAsync(_root, cancellationToken);
+                if (_statisticsPath is null)
+                {
+                    _statisticsPath = await client.CountUsageAsync(_root, cancellationToken);
+                }
+
                 if (await client.GetUsageAsync(_statisticsPath, cancellationToken) is { } usage)
                 {
                     return usage;

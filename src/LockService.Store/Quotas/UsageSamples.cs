@@ -77,7 +77,8 @@ internal sealed class UsageSamples(StoreReader store, string root)
         CancellationToken cancellationToken
     )
     {
-        if (!sample.IsLive(await client.ExistsAsync(sample.Path, cancellationToken)))
+        Stat? sampled = await client.ExistsAsync(sample.Path, cancellationToken);
+        if (!sample.IsLive(sampled))
         {
             return false;
         }
@@ -97,7 +98,11 @@ internal sealed class UsageSamples(StoreReader store, string root)
     private static async Task<int> PruneAsync(ZooKeeperClient client, string[] paths, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
-        Array.ForEach(paths, path => batch.GetData(path));
+        foreach (string path in paths)
+        {
+            batch.GetData(path);
+        }
+
         ReadBatchResult read = await client.ReadAsync(batch, cancellationToken);
         bool[] kept = await Task.WhenAll(paths.Select((path, index) => KeepIfLiveAsync(path, read.Data(index))));
         return kept.Count(isKept => isKept);
@@ -109,9 +114,13 @@ internal sealed class UsageSamples(StoreReader store, string root)
                 return false;
             }
 
-            if (UsageSample.Parse(node.Data.Span) is { } sample && sample.IsLive(await client.ExistsAsync(sample.Path, cancellationToken)))
+            if (UsageSample.Parse(node.Data.Span) is { } sample)
             {
-                return true;
+                Stat? sampled = await client.ExistsAsync(sample.Path, cancellationToken);
+                if (sample.IsLive(sampled))
+                {
+                    return true;
+                }
             }
 
             await TryDeleteAsync(client, path, cancellationToken);

@@ -56,7 +56,12 @@ internal sealed class WriteCost(string? account)
             }
         }
 
-        foreach (EmbeddedData data in write.IsExempt ? [] : write.Embedded)
+        if (write.IsExempt)
+        {
+            return costs;
+        }
+
+        foreach (EmbeddedData data in write.Embedded)
         {
             CostOf(data.Charge.Account).AddGrowth(data.Charge.Class, data.Bytes, data.Bytes - data.PreviousBytes);
         }
@@ -117,7 +122,8 @@ internal sealed class WriteCost(string? account)
         AddGrowth(quotaClass, operation.DataBytes, GrowthOf(operation));
         if (KindOfNewName(operation, root) is { } kind)
         {
-            (_newNames ??= []).Add(kind);
+            _newNames ??= [];
+            _newNames.Add(kind);
         }
     }
 

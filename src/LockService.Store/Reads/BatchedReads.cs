@@ -59,19 +59,19 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
 
     /// <summary>Reads the names of a znode's children; empty if the znode does not exist. The read is linearizable.</summary>
     /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
-    internal async Task<IReadOnlyList<string>> GetNamesAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
-        (
-            await ReadAsync(
-                QueuesOf(client),
-                [path],
-                ReadBarrier.Latest,
-                1,
-                s_addChildren,
-                static (result, index) => result.Children(index),
-                cancellationToken
-            )
-        )[0]
-        ?? [];
+    internal async Task<IReadOnlyList<string>> GetNamesAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<string>?[] listings = await ReadAsync(
+            QueuesOf(client),
+            [path],
+            ReadBarrier.Latest,
+            1,
+            s_addChildren,
+            static (result, index) => result.Children(index),
+            cancellationToken
+        );
+        return listings[0] ?? [];
+    }
 
     /// <summary>
     /// Reads the data of several znodes in one request; null for each that does not exist. With <c>latest</c>, the read is linearizable.
@@ -154,8 +154,14 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
         internal async Task<ReadBatchResult> ReadAsync(Request request, CancellationToken cancellationToken)
         {
             // A large read always uses the first queue, so that the other queues together have less than one full batch in flight.
-            using BatchRouter.Route? route = request.Parts * BatchRouter.Batchers <= maxParts ? _router.Choose() : null;
-            _queues[route?.Index ?? 0].Add(request);
+            if (request.Parts * BatchRouter.Batchers > maxParts)
+            {
+                _queues[0].Add(request);
+                return await request.WaitAsync(cancellationToken);
+            }
+
+            using BatchRouter.Route route = _router.Choose();
+            _queues[route.Index].Add(request);
             return await request.WaitAsync(cancellationToken);
         }
     }
@@ -201,10 +207,19 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
             await Task.WhenAll(sync, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await sync;
             ReadBatchResult result = await read;
-            CurrentBatch.ForEach(request => request.TrySetResult(result));
+            foreach (Request request in CurrentBatch)
+            {
+                request.TrySetResult(result);
+            }
         }
 
-        protected override void Fail(Exception failure) => CurrentBatch.ForEach(request => request.TrySetException(failure));
+        protected override void Fail(Exception failure)
+        {
+            foreach (Request request in CurrentBatch)
+            {
+                request.TrySetException(failure);
+            }
+        }
     }
 
     private sealed class Request(IReadOnlyList<string> paths, int partsEach, Freshness freshness, Action<ReadBatch, string> addTo)
@@ -227,10 +242,14 @@ internal sealed class BatchedReads(BackgroundWork background, int bodiesAtOnce =
         internal void AddTo(ReadBatch batch, Dictionary<(Action<ReadBatch, string>, string), int> indexes)
         {
             Index = batch.Count;
-            if (paths.Count == 1 && !indexes.TryAdd((addTo, paths[0]), Index))
+            if (paths.Count == 1)
             {
-                Index = indexes[(addTo, paths[0])];
-                return;
+                bool isFirst = indexes.TryAdd((addTo, paths[0]), Index);
+                if (!isFirst)
+                {
+                    Index = indexes[(addTo, paths[0])];
+                    return;
+                }
             }
 
             foreach (string path in paths)

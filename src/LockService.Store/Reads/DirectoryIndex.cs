@@ -137,8 +137,13 @@ internal sealed class DirectoryIndex : IAsyncDisposable
         try
         {
             PersistentWatch watch = await _loaded;
-            while (TryApplyEvents(watch) && _clock.GetElapsedTime(Volatile.Read(ref _usedAt)) < IdleLifetime)
+            while (TryApplyEvents(watch))
             {
+                if (_clock.GetElapsedTime(Volatile.Read(ref _usedAt)) >= IdleLifetime)
+                {
+                    return;
+                }
+
                 await Task.Delay(s_applyInterval, _clock, _stopping.Token);
             }
         }
@@ -155,8 +160,13 @@ internal sealed class DirectoryIndex : IAsyncDisposable
     {
         lock (_gate)
         {
-            while (!_isClosed && watch.TryRead(out WatchEvent change))
+            while (!_isClosed)
             {
+                if (!watch.TryRead(out WatchEvent change))
+                {
+                    break;
+                }
+
                 if (change.Type is WatchEventType.Gap or WatchEventType.SessionEnded)
                 {
                     _isClosed = true;

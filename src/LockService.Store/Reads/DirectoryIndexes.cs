@@ -33,10 +33,17 @@ internal sealed class DirectoryIndexes(
         string directory,
         ListPage page,
         CancellationToken cancellationToken
-    ) =>
-        await FindAsync(client, directory, cancellationToken) is { } index
-            ? page.NamesIn(index.Names)
-            : page.NamesOf(await reads.GetNamesAsync(client, directory, cancellationToken));
+    )
+    {
+        DirectoryIndex? index = await FindAsync(client, directory, cancellationToken);
+        if (index is not null)
+        {
+            return page.NamesIn(index.Names);
+        }
+
+        IReadOnlyList<string> nodes = await reads.GetNamesAsync(client, directory, cancellationToken);
+        return page.NamesOf(nodes);
+    }
 
     /// <summary>
     /// Returns the index of a directory, with all changes that were committed before the call; null if the directory is small.

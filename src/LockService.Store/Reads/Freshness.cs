@@ -35,13 +35,18 @@ internal static class ReadBarrier
     /// A server handles a session's requests in order, so a read can be sent right after this call, in the same round trip. Its result
     /// counts only if the returned task succeeds.
     /// </remarks>
-    internal static Task CatchUpAsync(this ZooKeeperClient client, Freshness freshness, CancellationToken cancellationToken) =>
-        freshness switch
+    internal static Task CatchUpAsync(this ZooKeeperClient client, Freshness freshness, CancellationToken cancellationToken)
+    {
+        switch (freshness)
         {
-            // The check stores nothing, so no quota rejects it. Its result does not matter, because ZooKeeper also needs a quorum to
-            // commit a failed transaction.
-            Freshness.Quorum => client.CommitAsync(new Transaction().Check("/", -1), cancellationToken),
-            Freshness.Leader => client.SyncAsync("/", cancellationToken),
-            _ => Task.CompletedTask,
-        };
+            case Freshness.Quorum:
+                // The check stores nothing, so no quota rejects it. Its result does not matter, because ZooKeeper also needs a quorum to
+                // commit a failed transaction.
+                return client.CommitAsync(new Transaction().Check("/", -1), cancellationToken);
+            case Freshness.Leader:
+                return client.SyncAsync("/", cancellationToken);
+            default:
+                return Task.CompletedTask;
+        }
+    }
 }

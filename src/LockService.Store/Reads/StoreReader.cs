@@ -27,10 +27,13 @@ internal sealed class StoreReader(SessionManager sessions, RetryPipelines retrie
         CatchUpAndReadAsync(client, "/", (client, _, token) => client.ReadAsync(batch, token), cancellationToken);
 
     /// <summary>Reads the names of a znode's children on the given session; empty if the znode does not exist.</summary>
-    internal static async Task<IReadOnlyList<string>> ListAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
+    internal static async Task<IReadOnlyList<string>> ListAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    {
         // Use a batch instead of a plain getChildren request. A ZooKeeper server caches its responses to plain requests regardless of their
         // size, so listing a large directory that way would tie up the server's memory.
-        (await client.ReadAsync(new ReadBatch().GetChildren(path), cancellationToken)).Children(0) ?? [];
+        ReadBatchResult read = await client.ReadAsync(new ReadBatch().GetChildren(path), cancellationToken);
+        return read.Children(0) ?? [];
+    }
 
     /// <summary>
     /// Reads the names of a znode's children; empty if the znode does not exist. A large directory is listed on a separate session and with

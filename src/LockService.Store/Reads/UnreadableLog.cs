@@ -19,7 +19,12 @@ internal sealed partial class UnreadableLog(ILoggerFactory logs)
 
     internal void Report(string path, string error)
     {
-        if (_logged.Count < MaxLogged && _logged.TryAdd(path, true))
+        if (_logged.Count >= MaxLogged)
+        {
+            return;
+        }
+
+        if (_logged.TryAdd(path, true))
         {
             LogUnreadable(_logger, path, error);
         }

@@ -46,7 +46,8 @@ internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, 
         await commit.WaitAsync(SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isSlow = !commit.IsCompleted;
         await commit.WaitAsync(Deadline - SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_isLate ? commit.IsCompletedSuccessfully : !commit.IsCompleted)
+        bool hasChanged = _isLate ? commit.IsCompletedSuccessfully : !commit.IsCompleted;
+        if (hasChanged)
         {
             _isLate = !_isLate;
             changed(sentAt);

@@ -83,6 +83,9 @@ internal sealed class EnsembleGuard(string root)
         return null;
     }
 
-    private async Task<(long Zxid, long Time)?> ReadRootAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
-        await client.ExistsAsync(root, cancellationToken) is { } stat ? (stat.CreatedZxid, stat.CreatedAt) : null;
+    private async Task<(long Zxid, long Time)?> ReadRootAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        Stat? found = await client.ExistsAsync(root, cancellationToken);
+        return found is { } stat ? (stat.CreatedZxid, stat.CreatedAt) : null;
+    }
 }

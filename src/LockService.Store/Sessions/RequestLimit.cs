@@ -57,7 +57,10 @@ internal sealed class RequestLimit(SessionManager sessions, CoordinationOptions 
         try
         {
             _bytes = await client.MeasureRequestLimitAsync();
-            sessions.Report(IsLowered ? StoreRefusal.LowRequestLimit(_bytes) : null);
+            if (IsLowered)
+            {
+                sessions.Report(StoreRefusal.LowRequestLimit(_bytes));
+            }
         }
         catch (Exception e) when (e is IOException or ZooKeeperException)
         {

@@ -141,18 +141,23 @@ internal sealed partial class SessionManager : IAsyncDisposable
     ) => new(options, clock, logs, endLeases);
 
     /// <summary>Starts the <see cref="CommitProbe"/>. For a simulated store, a test that needs the probe calls this itself.</summary>
-    internal void StartProbing() =>
-        _probing.RunAlways(Background, "probing commits", s_checkPause, async stop =>
-            await _probe.RunAsync(await ConnectedAsync(stop), stop)
-        );
+    internal void StartProbing() => _probing.RunAlways(Background, "probing commits", s_checkPause, async stop =>
+        {
+            ZooKeeperClient client = await ConnectedAsync(stop);
+            await _probe.RunAsync(client, stop);
+        });
 
     /// <summary>Waits for a connected client that may be used. If the stored layout is not supported, it waits until it is cancelled.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     internal async Task<ZooKeeperClient> ConnectedAsync(CancellationToken cancellationToken)
     {
-        if (!_hasLayout && await Layout.WaitAsync(cancellationToken) is not null)
+        if (!_hasLayout)
         {
-            await Task.Delay(Timeout.InfiniteTimeSpan, _clock, cancellationToken);
+            StoreLayoutException? layoutError = await Layout.WaitAsync(cancellationToken);
+            if (layoutError is not null)
+            {
+                await Task.Delay(Timeout.InfiniteTimeSpan, _clock, cancellationToken);
+            }
         }
 
         while (true)
@@ -219,7 +224,8 @@ internal sealed partial class SessionManager : IAsyncDisposable
         {
             try
             {
-                StoreLayoutException? rejection = await StoreLayout.CheckAsync(await OpenedAsync(stop), _options.Root, endLeases, stop);
+                ZooKeeperClient client = await OpenedAsync(stop);
+                StoreLayoutException? rejection = await StoreLayout.CheckAsync(client, _options.Root, endLeases, stop);
                 _hasLayout = rejection is null;
                 _refusal = null;
                 Outages.EndIf(CanCommit);
@@ -241,7 +247,8 @@ internal sealed partial class SessionManager : IAsyncDisposable
     /// <summary>Checks the ensemble once, and returns when the next check is due.</summary>
     private async Task SuperviseAsync(EnsembleGuard guard, CancellationToken stop)
     {
-        if (await Layout.WaitAsync(stop) is not null || StoreReplaced.IsCompleted)
+        StoreLayoutException? layoutError = await Layout.WaitAsync(stop);
+        if (layoutError is not null || StoreReplaced.IsCompleted)
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, _clock, stop);
         }
@@ -280,7 +287,10 @@ internal sealed partial class SessionManager : IAsyncDisposable
         Watched<NodeData>? read = null;
         try
         {
-            read = _mayBeReconfigured ? await client.WatchConfigAsync(stop) : null;
+            if (_mayBeReconfigured)
+            {
+                read = await client.WatchConfigAsync(stop);
+            }
         }
         catch (RequestRejectedException e) when (e.Code == ErrorCode.NoAuth)
         {
@@ -405,7 +415,14 @@ internal sealed partial class SessionManager : IAsyncDisposable
                 Outages.EndIf(CanCommit);
             }
 
-            status = status.State == SessionState.Ended ? await ReplaceAsync(status, stop) : await status.Next.WaitAsync(stop);
+            if (status.State == SessionState.Ended)
+            {
+                status = await ReplaceAsync(status, stop);
+            }
+            else
+            {
+                status = await status.Next.WaitAsync(stop);
+            }
         }
     }
 

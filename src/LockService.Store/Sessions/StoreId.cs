@@ -11,6 +11,9 @@ namespace LockService.Store.Sessions;
 internal readonly record struct StoreId(long Zxid, long Time)
 {
     /// <returns>The default value if the root does not exist.</returns>
-    internal static async Task<StoreId> ReadAsync(ZooKeeperClient client, string root, CancellationToken cancellationToken) =>
-        await client.ExistsAsync(root, cancellationToken) is { } stat ? new StoreId(stat.ModifiedZxid, stat.ModifiedAt) : default;
+    internal static async Task<StoreId> ReadAsync(ZooKeeperClient client, string root, CancellationToken cancellationToken)
+    {
+        Stat? found = await client.ExistsAsync(root, cancellationToken);
+        return found is { } stat ? new StoreId(stat.ModifiedZxid, stat.ModifiedAt) : default;
+    }
 }

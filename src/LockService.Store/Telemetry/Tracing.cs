@@ -18,7 +18,15 @@ internal static class Tracing
     internal static Activity? Caller => Activity.Current is { IsAllDataRequested: true, IsStopped: false } current ? current : null;
 
     /// <summary>Starts a child span of the current request; null if the request is not sampled.</summary>
-    internal static Activity? Start(string name) => Caller is null ? null : s_source.StartActivity(name);
+    internal static Activity? Start(string name)
+    {
+        if (Caller is null)
+        {
+            return null;
+        }
+
+        return s_source.StartActivity(name);
+    }
 
     /// <summary>Starts the span in which a request waits for its batch; null if the request is not sampled.</summary>
     internal static Activity? Enqueue()
@@ -76,7 +84,10 @@ internal static class Tracing
         );
         if (shared is not null)
         {
-            Array.ForEach(recorded, caller => caller.AddLink(new ActivityLink(shared.Context)));
+            foreach (Activity caller in recorded)
+            {
+                caller.AddLink(new ActivityLink(shared.Context));
+            }
         }
 
         return shared;

@@ -62,7 +62,10 @@ internal sealed class TransactionRunner(
         }
         finally
         {
-            accesses.ForEach(access => access.Dispose());
+            foreach (ExclusiveAccess access in accesses)
+            {
+                access.Dispose();
+            }
         }
     }
 
@@ -117,11 +120,17 @@ internal sealed class TransactionRunner(
         for (bool isFirst = true; !deadline.HasPassed(clock); isFirst = false)
         {
             bool hasWaited = await turn.WaitAsync(deadline);
-            bool isCached = !hasWaited && await TryLoadWithoutReadAsync(participants, isFirst, reread, deadline);
+            bool isCached = false;
+            if (!hasWaited)
+            {
+                isCached = await TryLoadWithoutReadAsync(participants, isFirst, reread, deadline);
+            }
+
             if (!isCached)
             {
                 session = pipelines.Session;
-                await LoadAsync(participants, await ReadAsync(paths, deadline), deadline);
+                NodeData?[] nodes = await ReadAsync(paths, deadline);
+                await LoadAsync(participants, nodes, deadline);
             }
 
             reread = null;
@@ -145,7 +154,11 @@ internal sealed class TransactionRunner(
             if (result.Committed)
             {
                 turn.OnCommitted();
-                Array.ForEach(used, participant => participant.OnCommitted(result));
+                foreach (TransactionParticipant participant in used)
+                {
+                    participant.OnCommitted(result);
+                }
+
                 return (outcome, result);
             }
 
@@ -197,9 +210,19 @@ internal sealed class TransactionRunner(
             Session = session,
             // A read behind the write is not a snapshot, so it suits only a single resource whose state may be cached.
             Reread = all is [{ MayBeStale: true }] && paths.Length <= 2 ? paths : [],
-            OnLateCommit = late => Array.ForEach(used, participant => participant.OnLateCommit(late)),
+            OnLateCommit = late =>
+            {
+                foreach (TransactionParticipant participant in used)
+                {
+                    participant.OnLateCommit(late);
+                }
+            },
         };
-        Array.ForEach(used, participant => participant.AddTo(write));
+        foreach (TransactionParticipant participant in used)
+        {
+            participant.AddTo(write);
+        }
+
         return write;
     }
 
@@ -218,9 +241,17 @@ internal sealed class TransactionRunner(
             return true;
         }
 
-        if (!isFirst || !Array.TrueForAll(participants, participant => participant.Nodes.Count == 0 || participant.TryLoadCached()))
+        if (!isFirst)
         {
             return false;
+        }
+
+        foreach (TransactionParticipant participant in participants.Where(participant => participant.Nodes.Count > 0))
+        {
+            if (!participant.TryLoadCached())
+            {
+                return false;
+            }
         }
 
         await LoadAsync(Array.FindAll(participants, participant => participant.Nodes.Count == 0), [], deadline);
@@ -237,14 +268,18 @@ internal sealed class TransactionRunner(
     private static Task LoadAsync(TransactionParticipant[] participants, NodeData?[] nodes, Deadline deadline)
     {
         int offset = 0;
-        return Task.WhenAll(
-            participants.Select(async participant =>
-            {
-                NodeData?[] own = nodes[offset..(offset + participant.Nodes.Count)];
-                offset += own.Length;
-                await participant.LoadAsync(own, deadline);
-            })
-        );
+        List<Task> loads = [];
+        foreach (TransactionParticipant participant in participants)
+        {
+            NodeData?[] own = nodes[offset..(offset + participant.Nodes.Count)];
+            offset += own.Length;
+            loads.Add(LoadOneAsync(participant, own));
+        }
+
+        return Task.WhenAll(loads);
+
+        // A participant that throws synchronously must fail only its own task, so that the other loads are still awaited.
+        async Task LoadOneAsync(TransactionParticipant participant, NodeData?[] own) => await participant.LoadAsync(own, deadline);
     }
 
     /// <summary>

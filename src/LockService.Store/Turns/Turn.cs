@@ -56,7 +56,7 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
         if (await turns.TrySendAsync(requests, deadline))
         {
             // The watch reports these notices too, but its loop may not have run yet.
-            Array.ForEach(requests, turns.Queues.Apply);
+            ApplyLocally(requests);
             _ticket = ticket;
             await Task.WhenAll(resources.Select(resource => turns.Queues.WaitUntilFirstAsync(resource, ticket)))
                 .WaitAsync(deadline.Remaining(clock), clock)
@@ -82,13 +82,23 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
         if (_ticket is { } ticket)
         {
             _ticket = null;
-            Array.ForEach(Notices(ticket, TimeSpan.Zero), turns.Queues.Apply);
+            ApplyLocally(Notices(ticket, TimeSpan.Zero));
         }
     }
 
     /// <summary>Records a version conflict.</summary>
     /// <param name="isUrgent">If true, the next attempt requests a turn even if this is the first conflict.</param>
-    internal void OnConflict(bool isUrgent = false) => _conflicts += isUrgent ? ConflictsBeforeRequest : 1;
+    internal void OnConflict(bool isUrgent = false)
+    {
+        if (isUrgent)
+        {
+            _conflicts += ConflictsBeforeRequest;
+        }
+        else
+        {
+            _conflicts++;
+        }
+    }
 
     /// <summary>Ends a turn that no write has ended, so that the next writer need not wait for its timeout.</summary>
     public void Dispose() => End();
@@ -99,8 +109,16 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
         {
             _ticket = null;
             TurnNotice[] ends = Notices(ticket, TimeSpan.Zero);
-            Array.ForEach(ends, turns.Queues.Apply);
+            ApplyLocally(ends);
             turns.SendInBackground(ends);
+        }
+    }
+
+    private void ApplyLocally(TurnNotice[] notices)
+    {
+        foreach (TurnNotice notice in notices)
+        {
+            turns.Queues.Apply(notice);
         }
     }
 

@@ -21,7 +21,8 @@ internal sealed class TurnQueues(TimeProvider clock)
             int index = queue?.Turns.FindIndex(turn => turn.Ticket == notice.Ticket) ?? -1;
             if (notice.Length > TimeSpan.Zero && index < 0)
             {
-                (queue ?? Create(notice.Resource)).Turns.Add(notice);
+                queue ??= Create(notice.Resource);
+                queue.Turns.Add(notice);
             }
             else if (notice.Length == TimeSpan.Zero && index >= 0)
             {

@@ -87,7 +87,12 @@ internal static class WriteRequests
 
         List<T> overQuota = batch.FindAll(request => rejection is QuotaExceededException quota && request.Account == quota.Account);
         List<T> suspects = overQuota.Count > 0 ? overQuota : batch;
-        foreach (T request in suspects.MaxBy(static request => request.Weight) is { Weight: > 0 } heaviest ? [heaviest] : suspects)
+        if (suspects.MaxBy(static request => request.Weight) is { Weight: > 0 } heaviest)
+        {
+            suspects = [heaviest];
+        }
+
+        foreach (T request in suspects)
         {
             request.IsIsolated = true;
         }
@@ -95,5 +100,11 @@ internal static class WriteRequests
 
     /// <summary>Fails every request that has not completed.</summary>
     internal static void FailAll<T>(this List<T> batch, Exception failure)
-        where T : WriteRequest => batch.ForEach(request => request.TrySetException(failure));
+        where T : WriteRequest
+    {
+        foreach (T request in batch)
+        {
+            request.TrySetException(failure);
+        }
+    }
 }
