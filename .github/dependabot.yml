@@ -4,24 +4,30 @@ updates:
   - package-ecosystem: nuget
     directories: [/]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { nuget: { patterns: ["*"] } }
   - package-ecosystem: npm
     directories: [/clients/typescript, /tests/integration/LockService.Integration.Tests/Interop/Clients]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { npm: { patterns: ["*"] } }
   - package-ecosystem: maven
     directories: [/clients/java]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { maven: { patterns: ["*"] } }
   - package-ecosystem: pip
     directories: [/clients/python, /deploy/site]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { pip: { patterns: ["*"] } }
   - package-ecosystem: docker
     directories: [/]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { docker: { patterns: ["*"] } }
   - package-ecosystem: github-actions
     directories: [/]
     schedule: { interval: monthly }
+    cooldown: { default-days: 7 }
     groups: { github-actions: { patterns: ["*"] } }

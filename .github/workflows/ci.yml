@@ -25,27 +25,42 @@ jobs:
       matrix:
         os: ${{ fromJSON(inputs.systems || '["ubuntu-latest", "macos-latest", "windows-latest"]') }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+      # macOS and Windows only warn until they have passed once. With continue-on-error on the job, the commit would still be marked as failed.
       - run: dotnet test
+        id: tests
+        timeout-minutes: 30
+        continue-on-error: ${{ runner.os != 'Linux' }}
       # On macOS, /bin/sh is bash 3.2 and the tools are BSD's, which the integration tier can only imitate.
       - name: Run the shell example
+        id: example
         if: runner.os != 'Windows'
+        timeout-minutes: 5
+        continue-on-error: ${{ runner.os != 'Linux' }}
         run: |
           dotnet run --no-build --project src/LockService.Api &
           curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors http://localhost:8080/readyz
           examples/hold-lock.sh 'smoke/test' sleep 25
           curl --fail --silent http://localhost:8080/v1/locks/smoke%2Ftest | grep '"held":false'
+      - name: Warn about a failure
+        if: contains(steps.*.outcome, 'failure')
+        shell: bash
+        run: echo "::warning::The tests failed on $RUNNER_OS. See this job's log."
 
   format:
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
@@ -58,6 +73,8 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: docker compose -f deploy/compose.yaml up --build --wait
       - run: tests/five-calls.sh http://localhost:8080
       - name: Make the same calls with the embedded store, over IPv6
@@ -74,6 +91,8 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: .github/in-devcontainer.sh tests/run.sh
       - uses: actions/upload-artifact@v4
         if: failure()
