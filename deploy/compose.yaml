@@ -16,7 +16,7 @@ x-zookeeper: &zookeeper
   restart: unless-stopped
   logging: *logging
   stop_grace_period: 20s
-  # A stopped container's name no longer resolves. With the default DNS timeouts, that lookup can delay a leader election by 10 s.
+  # With the default timeouts, a DNS lookup that gets no response would block a server for 10 s.
   dns_opt: ["timeout:1", "attempts:1"]
   healthcheck:
     # A server without a quorum also responds to "srvr", but reports no mode.
@@ -27,7 +27,7 @@ x-zookeeper: &zookeeper
     start_period: 30s
 
 x-zookeeper-environment: &zookeeper-environment
-  ZOO_SERVERS: server.1=zookeeper1:2888:3888;2181 server.2=zookeeper2:2888:3888;2181 server.3=zookeeper3:2888:3888;2181
+  ZOO_SERVERS: server.1=10.218.1.11:2888:3888;2181 server.2=10.218.1.12:2888:3888;2181 server.3=10.218.1.13:2888:3888;2181
   # A server must never run in standalone mode, without a quorum.
   ZOO_STANDALONE_ENABLED: "false"
   # Replace a frozen leader after 1 s (syncLimit), and allow a server 20 s to catch up (initLimit).
@@ -61,13 +61,14 @@ services:
       zookeeper3: { condition: service_healthy }
     environment:
       LockService__Store: zookeeper
-      LockService__ZooKeeper: zookeeper1:2181,zookeeper2:2181,zookeeper3:2181
+      LockService__ZooKeeper: 10.218.1.11:2181,10.218.1.12:2181,10.218.1.13:2181
       # The heap (-Xmx) of the ZooKeeper servers, which determines the storage limits.
       LockService__ZooKeeperMegabytes: "1024"
       # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
       LockService__Anonymous: "true"
       # The host name that other containers use. Other names, except localhost, are rejected to prevent DNS rebinding.
       LockService__AllowedHosts: lockservice
+    networks: [default, ensemble]
     ports:
       # Reachable from this machine only.
       - "127.0.0.1:8080:8080"
@@ -81,17 +82,28 @@ services:
   zookeeper1:
     <<: *zookeeper
     environment: { <<: *zookeeper-environment, ZOO_MY_ID: 1 }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.1.11 } }
     volumes: ["zookeeper1-data:/data", "zookeeper1-log:/datalog"]
 
   zookeeper2:
     <<: *zookeeper
     environment: { <<: *zookeeper-environment, ZOO_MY_ID: 2 }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.1.12 } }
     volumes: ["zookeeper2-data:/data", "zookeeper2-log:/datalog"]
 
   zookeeper3:
     <<: *zookeeper
     environment: { <<: *zookeeper-environment, ZOO_MY_ID: 3 }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.1.13 } }
     volumes: ["zookeeper3-data:/data", "zookeeper3-log:/datalog"]
+
+networks:
+  # The ZooKeeper servers have fixed addresses; docs/operations/zookeeper.md#stable-addresses says why.
+  # If your network uses this range, replace 10.218.1 throughout this file.
+  ensemble:
+    internal: true
+    ipam:
+      config: [{ subnet: 10.218.1.0/24, ip_range: 10.218.1.128/25 }]
 
 volumes:
   zookeeper1-data:

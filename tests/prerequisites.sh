@@ -54,6 +54,9 @@ wine64                   /usr/lib/wine/wine64'
 
 deploy_packages='
 podman                   podman
+containerd               containerd
+containernetworking-plugins    /usr/lib/cni/bridge
+iproute2                 ip
 runc                     /usr/sbin/runc
 iptables                 /usr/sbin/iptables
 netavark                 /usr/lib/podman/netavark
@@ -129,8 +132,8 @@ case ${1:-} in
     ;;
   --deploy)
     install_packages "$packages$deploy_packages"
-    install_conda deploy-tools kubectl \
-      kubernetes-client kubernetes-server etcd docker-compose syft "$(< deploy/site/requirements.txt)"
+    install_conda deploy-tools coredns \
+      kubernetes-client kubernetes-server etcd coredns docker-compose syft zizmor "$(< deploy/site/requirements.txt)"
     ;;
   *) echo "Usage: tests/prerequisites.sh [--long | --deploy]" >&2; exit 2 ;;
 esac

@@ -117,6 +117,10 @@ case $mode in
       echo "Leaving out the upgrade from the previous release: no earlier tag v* exists, and LOCKSERVICE_PREVIOUS is not set."
       filter+='&FullyQualifiedName!~previous_release'
     fi
+    if [[ ! -d /sys/fs/cgroup/memory && -z ${TEST_KUBECONFIG:-} ]]; then
+      echo "Leaving out the cluster test: this machine has no cgroup v1, and TEST_KUBECONFIG is not set. See tests/kubernetes.sh."
+      filter+='&FullyQualifiedName!~Kubernetes_maintenance'
+    fi
     ;;
 esac
 

@@ -13,6 +13,8 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: .github/in-devcontainer.sh tests/run.sh --long
         # GitHub cancels a job after 360 minutes. Stopping earlier leaves time to upload the results.
         timeout-minutes: 345
@@ -21,3 +23,27 @@ jobs:
         with:
           name: long-test-results
           path: artifacts/test-results
+
+  # The runners have cgroup v2, so the test cannot start its own cluster. kind also has the official images, and enforces network policies.
+  kubernetes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build the image and start a cluster
+        env:
+          KUBECONFIG: ${{ runner.temp }}/kubeconfig
+        run: |
+          image=lockservice:$(sed -n 's/^appVersion: //p' deploy/helm/Chart.yaml)
+          docker build --tag "$image" .
+          docker cp "$(docker create "$image"):/app" "$RUNNER_TEMP/app"
+          kind create cluster --wait 5m --config - << END
+          apiVersion: kind.x-k8s.io/v1alpha4
+          kind: Cluster
+          nodes: [{ role: control-plane }, { role: worker }, { role: worker }, { role: worker }]
+          END
+          kind load docker-image "$image"
+          kubectl patch storageclass standard --patch 'allowVolumeExpansion: true'
+      - run: TEST_KUBECONFIG=$RUNNER_TEMP/kubeconfig tests/kubernetes.sh "$RUNNER_TEMP/app/lockservice"

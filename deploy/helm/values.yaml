@@ -10,6 +10,7 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
+# The number of instances. Set it to null if an autoscaler or "kubectl scale" decides.
 replicas: 2
 resources:
   # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/scaling.md#cpu.
@@ -75,9 +76,11 @@ zookeeper:
   # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md). The pod's memory limit is twice this value.
   heapMegabytes: 1024
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in
-  # docs/operations/scaling.md#disk-size.
+  # docs/operations/scaling.md#disk-size. Each server gets a volume of this size. To change it later, see docs/operations/kubernetes.md.
   storage: 125Gi
   # Defaults to the cluster's default storage class.
   storageClassName: ""
+  # Lets several servers run on one node, whose failure then stops the service. Only for a trial; see values-trial.yaml.
+  allowSharedNodes: false
   nodeSelector: {}
   tolerations: []

@@ -15,6 +15,7 @@ x-instance: &instance
     context: ../..
   restart: unless-stopped
   logging: *logging
+  networks: [default, ensemble]
   # A graceful shutdown takes up to 10 s.
   stop_grace_period: 15s
   read_only: true
@@ -43,7 +44,7 @@ x-shard-a: &shard-a
   environment:
     <<: *instance-environment
     LockService__PathBase: /shard-a
-    LockService__ZooKeeper: zookeeper-a1:2181,zookeeper-a2:2181,zookeeper-a3:2181
+    LockService__ZooKeeper: 10.218.2.11:2181,10.218.2.12:2181,10.218.2.13:2181
   depends_on:
     zookeeper-a1: { condition: service_healthy }
     zookeeper-a2: { condition: service_healthy }
@@ -54,7 +55,7 @@ x-shard-b: &shard-b
   environment:
     <<: *instance-environment
     LockService__PathBase: /shard-b
-    LockService__ZooKeeper: zookeeper-b1:2181,zookeeper-b2:2181,zookeeper-b3:2181
+    LockService__ZooKeeper: 10.218.2.21:2181,10.218.2.22:2181,10.218.2.23:2181
   depends_on:
     zookeeper-b1: { condition: service_healthy }
     zookeeper-b2: { condition: service_healthy }
@@ -82,35 +83,49 @@ services:
     <<: *zookeeper
     environment:
       ZOO_MY_ID: 1
-      ZOO_SERVERS: &ensemble-a server.1=zookeeper-a1:2888:3888;2181 server.2=zookeeper-a2:2888:3888;2181 server.3=zookeeper-a3:2888:3888;2181
+      ZOO_SERVERS: &ensemble-a server.1=10.218.2.11:2888:3888;2181 server.2=10.218.2.12:2888:3888;2181 server.3=10.218.2.13:2888:3888;2181
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.11 } }
     volumes: ["a1-data:/data", "a1-log:/datalog"]
 
   zookeeper-a2:
     <<: *zookeeper
     environment: { ZOO_MY_ID: 2, ZOO_SERVERS: *ensemble-a }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.12 } }
     volumes: ["a2-data:/data", "a2-log:/datalog"]
 
   zookeeper-a3:
     <<: *zookeeper
     environment: { ZOO_MY_ID: 3, ZOO_SERVERS: *ensemble-a }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.13 } }
     volumes: ["a3-data:/data", "a3-log:/datalog"]
 
   zookeeper-b1:
     <<: *zookeeper
     environment:
       ZOO_MY_ID: 1
-      ZOO_SERVERS: &ensemble-b server.1=zookeeper-b1:2888:3888;2181 server.2=zookeeper-b2:2888:3888;2181 server.3=zookeeper-b3:2888:3888;2181
+      ZOO_SERVERS: &ensemble-b server.1=10.218.2.21:2888:3888;2181 server.2=10.218.2.22:2888:3888;2181 server.3=10.218.2.23:2888:3888;2181
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.21 } }
     volumes: ["b1-data:/data", "b1-log:/datalog"]
 
   zookeeper-b2:
     <<: *zookeeper
     environment: { ZOO_MY_ID: 2, ZOO_SERVERS: *ensemble-b }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.22 } }
     volumes: ["b2-data:/data", "b2-log:/datalog"]
 
   zookeeper-b3:
     <<: *zookeeper
     environment: { ZOO_MY_ID: 3, ZOO_SERVERS: *ensemble-b }
+    networks: { default: {}, ensemble: { ipv4_address: 10.218.2.23 } }
     volumes: ["b3-data:/data", "b3-log:/datalog"]
+
+networks:
+  # The ZooKeeper servers have fixed addresses; docs/operations/zookeeper.md#stable-addresses says why.
+  # If your network uses this range, replace 10.218.2 throughout this file.
+  ensemble:
+    internal: true
+    ipam:
+      config: [{ subnet: 10.218.2.0/24, ip_range: 10.218.2.128/25 }]
 
 volumes:
   a1-data:

@@ -78,6 +78,7 @@ nav:
       - Migrating: guides/migrating.md
   - Operations:
       - Deployment: operations/deployment.md
+      - Kubernetes: operations/kubernetes.md
       - ZooKeeper: operations/zookeeper.md
       - Load balancers and proxies: operations/proxies.md
       - Sizing and scaling: operations/scaling.md

@@ -72,13 +72,38 @@ haproxy.org/backend-config-snippet: |
 haproxy.org/server-ssl: {{ not (empty .Values.secrets.tls) | quote }}
 {{- end }}
 
-{{/* Settings derived from other values. Entries in .Values.settings override them. */}}
+{{/*
+The instances' settings. Instances with different stores would each grant the same lock, so this rejects every store but ZooKeeper, also
+for one replica: a rolling update runs two. It also rejects a setting that is given twice. The service ignores the case of a variable's
+name, and it is undefined which of two spellings an instance would use.
+*/}}
 {{- define "lockservice.settings" -}}
+{{- $derived := include "lockservice.derivedSettings" . | fromYaml }}
+{{- $settings := mergeOverwrite (deepCopy $derived) .Values.settings (pick $derived "ZooKeeper") }}
+{{- if ne (toString $settings.Store | lower) "zookeeper" }}
+{{- fail (printf "settings.Store is '%v', but the pods can share only ZooKeeper. With a store each, two pods would grant the same lock. Remove the setting. For a small installation, use values-trial.yaml." $settings.Store) }}
+{{- end }}
+{{- $variables := list }}
+{{- range keys $settings | sortAlpha }}{{ $variables = append $variables (print "LockService__" .) }}{{ end }}
+{{- range .Values.extraEnv }}{{ $variables = append $variables .name }}{{ end }}
+{{- $seen := dict }}
+{{- range $variable := $variables }}
+{{- $key := lower $variable | replace ":" "__" }}
+{{- if and (hasPrefix "lockservice__" $key) (hasKey $seen $key) }}
+{{- fail (printf "%s and %s are the same setting. Set it only in settings, spelled as in docs/reference/settings.md." (get $seen $key) $variable) }}
+{{- end }}
+{{- $_ := set $seen $key $variable }}
+{{- end }}
+{{- toYaml $settings }}
+{{- end }}
+
+{{/* Settings derived from other values. Entries in .Values.settings override them. */}}
+{{- define "lockservice.derivedSettings" -}}
 {{- $name := include "lockservice.fullname" . -}}
 {{- $zookeeper := include "lockservice.zookeeperFullname" . -}}
 Store: zookeeper
 {{- if not .Values.settings.ZooKeeper }}
-ZooKeeper: {{ range until 3 }}{{ if . }},{{ end }}{{ $zookeeper }}-{{ . }}.{{ $zookeeper }}:2181{{ end }}
+ZooKeeper: {{ range until 3 }}{{ if . }},{{ end }}{{ $zookeeper }}-{{ . }}:2181{{ end }}
 ZooKeeperMegabytes: {{ .Values.zookeeper.heapMegabytes }}
 {{- end }}
 {{- if .Values.secrets.principals }}

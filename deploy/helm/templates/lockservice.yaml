@@ -6,7 +6,9 @@ metadata:
   labels:
     {{- include "lockservice.labels" . | nindent 4 }}
 spec:
+  {{- if not (kindIs "invalid" .Values.replicas) }}
   replicas: {{ .Values.replicas }}
+  {{- end }}
   selector:
     matchLabels: {{ include "lockservice.selectorLabels" $ }}
   strategy:
@@ -50,7 +52,7 @@ spec:
         - name: lockservice
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           env:
-            {{- range $name, $value := mergeOverwrite (include "lockservice.settings" . | fromYaml) .Values.settings }}
+            {{- range $name, $value := include "lockservice.settings" . | fromYaml }}
             {{- if kindIs "slice" $value }}{{ $value = join "," $value }}{{ end }}
             {{- /* toJson keeps Helm from formatting 1000000 as 1e+06. */}}
             - { name: LockService__{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
@@ -124,6 +126,8 @@ metadata:
     {{- include "lockservice.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
+  # While ZooKeeper is unavailable no instance is ready, and by default that would block every drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{ include "lockservice.selectorLabels" $ }}
 {{- if .Values.networkPolicy.enabled }}

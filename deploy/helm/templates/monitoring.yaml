@@ -45,11 +45,6 @@ spec:
   {{- $rules = $rules | replace `{persistentvolumeclaim=~"data-lockservice-zookeeper` $volumes }}
   {{- range $name, $value := .Values.prometheusRule.thresholds }}
   {{- $threshold := printf `> \S+ # %s\b` $name }}
-  {{- if not (regexMatch $threshold $rules) }}
-  {{- fail (printf "prometheusRule.thresholds.%s: there is no such threshold. See values.yaml." $name) }}
-  {{- else if not (regexMatch `^[0-9.]+(e[+-][0-9]+)?$` (toString $value)) }}
-  {{- fail (printf "prometheusRule.thresholds.%s must be a number, but is %v." $name $value) }}
-  {{- end }}
   {{- $rules = regexReplaceAllLiteral $threshold $rules (printf "> %v # %s" $value $name) }}
   {{- end }}
   {{- $rules | replace "docs/operations/troubleshooting.md" .Values.prometheusRule.runbookUrl | nindent 2 }}

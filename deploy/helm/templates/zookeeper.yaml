@@ -21,6 +21,7 @@ spec:
       labels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
     spec:
       automountServiceAccountToken: false
+      enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.zookeeper.nodeSelector }}
       tolerations: {{ toJson .Values.zookeeper.tolerations }}
@@ -36,12 +37,14 @@ spec:
         runAsGroup: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
+      {{- if not .Values.zookeeper.allowSharedNodes }}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
+      {{- end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -55,18 +58,14 @@ spec:
             - bash
             - -c
             - |
-              # Java caches failed DNS lookups, so wait until all three names resolve. Give up after 60 s: two servers are a quorum.
-              for pod in 0 1 2; do
-                until getent hosts "{{ $name }}-$pod.{{ $name }}" || ((SECONDS > 60)); do sleep 1; done
-              done
               export ZOO_MY_ID=$((${HOSTNAME##*-} + 1))
               exec /docker-entrypoint.sh zkServer.sh start-foreground
           env:
             - name: ZOO_SERVERS
               value: >-
-                server.1={{ $name }}-0.{{ $name }}:2888:3888;2181
-                server.2={{ $name }}-1.{{ $name }}:2888:3888;2181
-                server.3={{ $name }}-2.{{ $name }}:2888:3888;2181
+                server.1={{ $name }}-0:2888:3888;2181
+                server.2={{ $name }}-1:2888:3888;2181
+                server.3={{ $name }}-2:2888:3888;2181
             # A server must never run in standalone mode, without a quorum.
             - { name: ZOO_STANDALONE_ENABLED, value: "false" }
             # Replace a frozen leader after 1 s (syncLimit), and allow a server 20 s to catch up (initLimit).
@@ -78,7 +77,7 @@ spec:
             - { name: ZOO_AUTOPURGE_PURGEINTERVAL, value: "1" }
             - { name: ZOO_ADMINSERVER_ENABLED, value: "false" }
             - { name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr,ruok,conf,envi" }
-            # Allow the whole range of SessionTimeoutMs. Listen on all addresses, because a pod can start before its own name resolves.
+            # Allow the whole range of SessionTimeoutMs. Listen on all addresses, because a server's name belongs to its Service.
             - name: ZOO_CFG_EXTRA
               value: >-
                 minSessionTimeout=1000 maxSessionTimeout=60000 quorumListenOnAllIPs=true
@@ -122,6 +121,7 @@ spec:
           requests:
             storage: {{ .Values.zookeeper.storage }}
 ---
+# The StatefulSet needs a headless Service, and Prometheus finds the servers through it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -130,14 +130,30 @@ metadata:
     {{- include "lockservice.zookeeperLabels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # The servers must resolve each other before they can become ready.
   publishNotReadyAddresses: true
   selector: {{ include "lockservice.zookeeperSelectorLabels" $ }}
+  ports:
+    - { name: metrics, port: 7000 }
+{{- range until 3 }}
+---
+# A stable address for one server. A replaced pod has a new address, while Java and the cluster's DNS cache the old one. If that pod won
+# the next election, its follower would dial the old address for 20 s (initLimit), and holders would lose their leases.
+# There is no metrics port here, or Prometheus would scrape each server twice.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-{{ . }}
+  labels:
+    {{- include "lockservice.zookeeperLabels" $ | nindent 4 }}
+spec:
+  # The servers must reach each other before they can become ready.
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: {{ $name }}-{{ . }} }
   ports:
     - { name: client, port: 2181 }
     - { name: quorum, port: 2888 }
     - { name: election, port: 3888 }
-    - { name: metrics, port: 7000 }
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -30,6 +30,10 @@ public sealed class InstallationTests
     public Task GitHub_workflows_pass_actionlint() => Shell.RunAsync("workflows.sh");
 
     [Fact]
+    [Trait("Category", "Deploy")]
+    public Task GitHub_workflows_pass_zizmor() => Shell.RunAsync("workflow-security.sh");
+
+    [Fact]
     public Task Setting_the_repository_address_leaves_no_placeholder() => Shell.RunAsync("set-repository.sh");
 
     [Fact]
@@ -52,11 +56,11 @@ public sealed class InstallationTests
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task Compose_serves_the_five_calls_and_survives_the_loss_of_any_one_ZooKeeper() => Shell.RunAsync("compose.sh");
+    public Task Compose_serves_the_five_calls_and_survives_the_loss_or_replacement_of_each_ZooKeeper() => Shell.RunAsync("compose.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task Kubernetes_accepts_the_chart_and_its_containers_serve_requests() => Shell.RunAsync("kubernetes.sh");
+    public Task Kubernetes_maintenance_costs_no_lease_and_a_backup_under_load_is_restored() => Shell.RunAsync("kubernetes.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]

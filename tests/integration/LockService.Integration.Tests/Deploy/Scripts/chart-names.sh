@@ -7,10 +7,10 @@ objects() { awk '/^kind:/ { kind = $2 } /^  name:/ { print kind, $2 }' rendered.
 # is_named SERVICE ZOOKEEPER RELEASE OPTION...: checks the names of the objects, and the references to them.
 is_named() {
   render "$3" "$chart" --set "$everything" "${@:4}"
-  diff <(objects | cut -d ' ' -f 2 | sort -u) <(printf '%s\n' "$1" "$2" | sort)
+  diff <(objects | cut -d ' ' -f 2 | sort -u) <(printf '%s\n' "$1" "$2"{,-0,-1,-2} | sort)
   grep -F "service: { name: $1," rendered.yaml
   grep -F ",$1.default.svc," rendered.yaml
-  grep -F "\"$2-0.$2:2181," rendered.yaml
+  grep -F "\"$2-0:2181," rendered.yaml
   diff <(grep -o 'job="[^"]*' rendered.yaml | sort -u) <(printf 'job="%s\n' "$1" "$2" | sort)
   grep -qF "persistentvolumeclaim=~\"data-$2-" rendered.yaml
 }
@@ -29,8 +29,19 @@ done
 # As a dependency, twice, of the chart that Helm generates.
 helm create shop
 cp -r "$chart" shop/charts/lockservice
-echo "dependencies: [{ name: lockservice, version: $VERSION }, { name: lockservice, version: $VERSION, alias: second }]" >> shop/Chart.yaml
-render shop ./shop --set lockservice.settings.Anonymous=true,second.settings.Anonymous=true
+cat >> shop/Chart.yaml << END
+dependencies:
+  - { name: lockservice, version: $VERSION, condition: lockservice.enabled }
+  - { name: lockservice, version: $VERSION, alias: second }
+END
+cat >> shop/values.yaml << END
+global: { region: north }
+lockservice: { enabled: true, settings: { Anonymous: true } }
+second: { settings: { Anonymous: true } }
+END
+fails_with schema render shop ./shop --set second.zookeeper.replicas=5
+render shop ./shop --set second.replicas=null
+[[ $(grep -c '^  replicas: 2' rendered.yaml) == 1 ]]
 [[ -z $(objects | uniq -d) ]]
 [[ $(objects | sed -n 's/^Deployment //p' | xargs) == 'shop shop-lockservice shop-second' ]]
 diff <(sed -n 's|app.kubernetes.io/||g; s/^ *\(selector\|matchLabels\): { name/{ name/p' rendered.yaml | sort -u) - << END

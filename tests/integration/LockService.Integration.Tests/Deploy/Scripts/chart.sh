@@ -38,8 +38,30 @@ diff <(thresholds "$chart/alerts.yaml") <(thresholds rules.yaml)
 render=(helm template --kube-version 1.30.0 locks "$chart" --values "$SCRIPTS/../Values/monitored.yaml")
 changes=$(thresholds rules.yaml | sed -E 's/.* # (.*)/prometheusRule.thresholds.\1=7/' | paste -sd,)
 [[ $("${render[@]}" --set "$changes" | thresholds | cut -d' ' -f2 | uniq) == 7 ]]
-fails_with 'no such threshold' "${render[@]}" --set prometheusRule.thresholds.lockStuck=7
-fails_with 'must be a number' "${render[@]}" --set prometheusRule.thresholds.lockStuckSeconds=2h
+fails_with schema "${render[@]}" --set prometheusRule.thresholds.lockStuck=7
+fails_with schema "${render[@]}" --set prometheusRule.thresholds.lockStuckSeconds=2h
+prints '> 0.25 # expiredLeaseShare' "${render[@]}" --set prometheusRule.thresholds.expiredLeaseShare=0.25
+
+for value in replica=3 replicas=two {zookeeper,image,resources,secrets,ingress,networkPolicy,serviceMonitor,prometheusRule}.replicas=5; do
+  fails_with schema "${render[@]}" --set "$value"
+done
+
+# No spelling gives each pod a store of its own.
+for store in embedded Memory '' embedded,replicas=1 embedded,settings.ZooKeeper=,settings.DataDirectory=/tmp/data; do
+  fails_with 'would grant the same lock' "${render[@]}" --set "settings.Store=$store"
+done
+for value in settings.{store=embedded,zookeeper=other:2181} 'extraEnv[0].name='{LockService__Store,LOCKSERVICE__STORE,LockService:Store}; do
+  fails_with 'are the same setting' "${render[@]}" --set "$value"
+done
+prints 'ZooKeeper, value: "locks-lockservice-zookeeper-0:2181,' "${render[@]}" --set settings.Store=ZooKeeper,settings.ZooKeeper=
+
+replicas() { "${render[@]}" --show-only templates/lockservice.yaml --set "replicas=$1" | grep -E '^  (replicas|strategy):' | xargs; }
+[[ $(replicas 0) == 'replicas: 0 strategy:' && $(replicas null) == strategy: ]]
+grep requiredDuringScheduling anonymous.yaml
+"${render[@]}" --values "$chart/values-trial.yaml" > trial.yaml
+[[ $(grep -c requiredDuringScheduling trial.yaml) == 0 ]]
+# Only one Service exposes ZooKeeper's metrics, so that each server is scraped once.
+[[ $(grep -c 'name: metrics, port:' monitored.yaml) == 1 ]]
 
 fails_with 'Set ingress.host' helm template --kube-version 1.30.0 locks "$chart" --set settings.Anonymous=true,ingress.enabled=true
 grep 'AllowedHosts.*,locks.example"' ingress.yaml

@@ -13,6 +13,8 @@ sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$REPOSITORY/deplo
 
 # Every container rotates its log.
 [[ $(docker-compose config | sed -n '/^services:/,/^[a-z]/p' | grep -c max-size) == $(docker-compose config --services | wc -l) ]]
+# The shards extend a server of this file, and must not inherit its address.
+[[ $(docker-compose --file "$REPOSITORY/deploy/shards/compose.yaml" config | grep ipv4_address | sort -u | wc -l) == 6 ]]
 docker-compose up --detach --no-build --pull never
 eventually podman healthcheck run lockservice-lockservice-1
 
@@ -24,3 +26,27 @@ for i in 1 2 3; do
   docker-compose start zookeeper$i
   eventually podman healthcheck run lockservice-zookeeper$i-1
 done
+
+source "$SCRIPTS/maintenance.sh"
+client() { LOCKSERVICE_URL=http://127.0.0.1:$PORT ./load-client "$1"; }
+on_server() { podman exec "lockservice-zookeeper$1-1" "${@:2}"; }
+# Unless its address is fixed, Podman gives every new container a new one.
+replace_server() { docker-compose up --detach --no-deps --force-recreate --pull never "zookeeper$1"; }
+wait_until_ready() {
+  local service
+  for service in zookeeper{1,2,3} lockservice; do eventually podman healthcheck run "lockservice-$service-1"; done
+}
+
+replace_compose_servers() {
+  local id
+  for id in 3 2 1; do
+    docker-compose stop zookeeper$id
+    # The other two must serve without this server.
+    client counter
+    replace_server $id
+    wait_until_ready
+  done
+}
+
+prepare_worst_case
+under_load replace_compose_servers

@@ -1,23 +1,143 @@
-# A real API server validates and stores the manifests. There are no nodes, so Podman runs the containers from the stored specs.
-openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=tests -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt 2> /dev/null
-token=$(openssl rand -hex 16)
-echo "$token,tests,tests,system:masters" > tokens
-etcd=http://127.0.0.1:$OTHER_PORT
-etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd" --listen-peer-urls http://127.0.0.1:0 --log-level error &
-eventually curl -fs "$etcd/health"
-kube-apiserver --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port "$PORT" --endpoint-reconciler-type none \
-  --tls-cert-file tls.crt --tls-private-key-file tls.key --token-auth-file tokens --authorization-mode RBAC --service-cluster-ip-range 10.0.0.0/24 \
-  --service-account-issuer https://127.0.0.1 --service-account-key-file tls.key --service-account-signing-key-file tls.key 2> >(grep -v '^[IW]') &
-export KUBECONFIG=$PWD/config KUBECACHEDIR=$PWD/cache
-kubectl config set-cluster tests --server "https://127.0.0.1:$PORT" --certificate-authority tls.crt
-kubectl config set-credentials tests --token "$token"
-kubectl config set-context tests --cluster tests --user tests --namespace lockservice
-kubectl config use-context tests
-eventually kubectl get --raw /readyz
+# Installs the chart with its default values on a real cluster, and operates it by the manual while a client pod uses it.
+source "$SCRIPTS/kubernetes-setup.sh"
+source "$SCRIPTS/maintenance.sh"
+ln -s "$REPOSITORY/deploy" deploy
+ln -s "$SERVICE" bin/lockservice
+instances=deployment/lockservice
+servers=statefulset/lockservice-zookeeper
+
+# follow PAGE HEADING: runs the manual's commands, with the image that the nodes have.
+follow() {
+  example "operations/$1" "$2" | sed 's|registry.example/||' > example.sh
+  [[ -s example.sh ]]
+  sh -e example.sh
+}
+
+new_key() {
+  $AS_USER "$SERVICE" new-key admin > key
+  sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
+}
+
+wait_until_ready() {
+  kubectl rollout status $servers --timeout 10m
+  kubectl wait pod/lockservice-zookeeper-{0,1,2} --for condition=Ready --timeout 10m
+  kubectl rollout status $instances --timeout 10m
+}
+
+on_server() { kubectl exec "lockservice-zookeeper-$(($1 - 1))" -- "${@:2}"; }
+replace_server() { kubectl delete pod "lockservice-zookeeper-$(($1 - 1))"; }
+node_of() { kubectl get pod "$1" -o jsonpath='{.spec.nodeName}'; }
+
+# The pod uses ZooKeeper's image, which the cluster needs anyway and which has tar.
+start_client_pod() {
+  kubectl create -f - << END
+apiVersion: v1
+kind: Pod
+metadata: { name: client, labels: { role: client } }
+spec:
+  securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: RuntimeDefault } }
+  containers:
+    - name: client
+      image: $(kubectl get $servers -o jsonpath='{..containers[0].image}')
+      command: [sleep, infinity]
+      resources: { requests: { cpu: 100m } }
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+END
+  kubectl wait pod/client --for condition=Ready --timeout 10m
+  tar -c load-client tls.crt | kubectl exec -i client -- tar -x -C /tmp
+}
+
+# client COMMAND [URL]: runs load-client.go in its pod.
+client() {
+  kubectl exec -i client -- env LOCKSERVICE_URL="${2:-http://lockservice:8080}" LOCKSERVICE_KEY="$(head -n 1 key)" \
+    LOCKSERVICE_CA_FILE=/tmp/tls.crt /tmp/load-client "$1"
+}
+
+drain_nodes() {
+  local i node
+  for i in 2 1 0; do
+    node=$(node_of lockservice-zookeeper-$i)
+    kubectl drain "$node" --ignore-daemonsets --delete-emptydir-data --pod-selector role!=client --timeout 10m
+    # The other two nodes must serve without this one.
+    client counter
+    kubectl uncordon "$node"
+    wait_until_ready
+  done
+}
+
+restart_workloads() {
+  kubectl rollout restart $servers
+  wait_until_ready
+  kubectl rollout restart $instances
+}
+
+# The heap size is in both pod templates, so the servers and the instances are replaced at the same time.
+upgrade_and_roll_back() {
+  helm upgrade lockservice deploy/helm --reuse-values --set zookeeper.heapMegabytes=1100
+  wait_until_ready
+  prints Xmx1100m kubectl get pod lockservice-zookeeper-0 -o yaml
+  helm rollback lockservice
+  wait_until_ready
+  prints Xmx1024m kubectl get pod lockservice-zookeeper-0 -o yaml
+}
+
+back_up_and_enlarge_volumes() {
+  client counter > before-backup
+  follow kubernetes.md 'Back up'
+  client counter > after-backup
+
+  follow kubernetes.md 'Enlarge the volumes'
+  [[ $(kubectl get pvc,statefulset -o jsonpath='{..requests.storage}') == '200Gi 200Gi 200Gi 200Gi' ]]
+}
+
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=tests -addext subjectAltName=DNS:lockservice -keyout tls.key -out tls.crt 2> /dev/null
+new_key
+follow deployment.md Kubernetes
+wait_until_ready
+start_client_pod
+
+prepare_worst_case
+under_load drain_nodes
+prepare_worst_case
+under_load restart_workloads
+under_load upgrade_and_roll_back
+under_load back_up_and_enlarge_volumes
+last_value=$(client counter)
+last_token=$(client token)
+
+# Without a quorum no instance is ready, and that must not block a drain.
+kubectl scale $servers --replicas 1
+kubectl wait pod --selector app.kubernetes.io/component=server --for condition=Ready=false --timeout 5m
+kubectl wait poddisruptionbudget/lockservice --for jsonpath='{.status.currentHealthy}'=0 --timeout 5m
+node=$(kubectl get pod --selector app.kubernetes.io/component=server -o jsonpath='{.items[0].spec.nodeName}')
+kubectl drain "$node" --delete-emptydir-data --pod-selector app.kubernetes.io/component=server --timeout 5m
+kubectl uncordon "$node"
+
+# The counter returns to its value during the backup, a lock that was held then is free, and fencing tokens keep increasing.
+follow kubernetes.md Restore
+token=$(client token)
+value=$(client counter)
+echo "Figure: restore on Kubernetes: the counter went from $(< before-backup) to $(< after-backup) during the backup, and is $value again."
+(($(< before-backup) <= value && value <= $(< after-backup) && value < last_value && token > last_token))
+wait_until_ready
+
+new_key
+follow kubernetes.md 'Change the keys'
+changed_at=$SECONDS
+eventually client counter 2> /dev/null
+echo "Figure: a new key in a Secret was first accepted after $((SECONDS - changed_at)) s."
+
+# An upgrade, here to HTTPS, leaves the number of instances to kubectl.
+kubectl scale $instances --replicas 3
+kubectl create secret tls certificate --cert tls.crt --key tls.key
+helm upgrade lockservice deploy/helm --values "$SCRIPTS/../Values/keys-and-tls.yaml" --set replicas=null,zookeeper.storage=200Gi
+wait_until_ready
+[[ $(kubectl get $instances -o jsonpath='{.spec.replicas}') == 3 ]]
+eventually prints "$value" client counter https://lockservice:8080
 
 # The Prometheus Operator's custom resources, without their schemas.
 for kind in ServiceMonitor PrometheusRule; do
-  kubectl create -f - << END
+  kubectl get "${kind,,}s" || kubectl create -f - << END
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: ${kind,,}s.monitoring.coreos.com }
@@ -30,35 +150,16 @@ END
   eventually kubectl get "${kind,,}s"
 done
 
-$AS_USER "$SERVICE" new-key admin > key
-sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
-ln -s "$REPOSITORY/deploy" deploy
-eval "$(example operations/deployment.md Kubernetes)"
-
 # A violation of the namespace's pod security level is reported as a warning.
 for values in "$SCRIPTS"/../Values/*.yaml; do
   helm template other deploy/helm --values "$values" | kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f -
 done
-helm upgrade lockservice deploy/helm --values "$SCRIPTS/../Values/keys-and-tls.yaml"
+helm uninstall lockservice --wait
 
-source "$SCRIPTS/containers.sh"
-build_image --tag lockservice
-podman network create pods
-of() { kubectl get "$1" -o go-template="{{with index .spec.template.spec.containers 0}}$2{{end}}"; }
-variables='{{range .env}}{{.name}}={{.value}}{{"\n"}}{{end}}'
-servers=statefulset/lockservice-zookeeper
-of $servers "$variables" > zookeeper.env
-of deployment/lockservice "$variables" > service.env
-for pod in lockservice-zookeeper-{0,1,2}; do
-  podman run -d --name "$pod" --hostname "$pod" --network pods --network-alias "$pod.lockservice-zookeeper" --user 1000 --cap-drop all --env-file zookeeper.env \
-    --entrypoint bash "$(of $servers '{{.image}}')" -c "$(of $servers '{{index .command 2}}')"
-done
-for pod in lockservice-zookeeper-{0,1,2}; do
-  eventually podman exec "$pod" bash -c "$(of $servers '{{index .readinessProbe.exec.command 2}}')"
-done
-
-# Kubernetes mounts Secrets with the same mode.
-install -D -m 644 -t secrets/principals principals.json
-install -D -m 644 -t secrets/tls tls.crt tls.key
-podman run -d --name service --network pods -p 127.0.0.1::8080 --read-only --cap-drop all --env-file service.env -v "$PWD/secrets:/secrets:ro" lockservice
-increments_to 1 "https://$(podman port service 8080)" --cacert tls.crt -H "Authorization: Bearer $(head -n 1 key)"
+other_nodes="kubernetes.io/hostname!=$(node_of client)"
+kubectl cordon --selector "$other_nodes"
+follow kubernetes.md 'Try it on one node'
+kubectl uncordon --selector "$other_nodes"
+kubectl label namespace lockservice lockservice-client=true
+client token http://lockservice.lockservice-trial:8080
+kubectl delete namespace lockservice lockservice-trial --wait=false
