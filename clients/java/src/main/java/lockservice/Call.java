@@ -52,6 +52,9 @@ final class Call {
     /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this undoes it. */
     @Nullable Consumer<Response> undo;
 
+    /** Gets a successful response at once, in the thread that sent the call. */
+    Consumer<Response> onResponse = response -> {};
+
     private Call(String method, String target) {
         this.method = method;
         this.target = target;

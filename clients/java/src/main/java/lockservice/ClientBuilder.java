@@ -122,7 +122,6 @@ public final class ClientBuilder {
         boolean hasKey = tokenSupplier != null || key != null || keyFile != null;
         boolean hasPemFiles = certificateFile != null || authorityFile != null;
         Credentials credentials = new Credentials(
-                instances.urls,
                 tokenSupplier,
                 hasKey ? key : variable("LOCKSERVICE_KEY"),
                 hasKey ? keyFile : pathVariable("LOCKSERVICE_KEY_FILE"),

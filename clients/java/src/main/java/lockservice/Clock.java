@@ -26,17 +26,26 @@ final class Clock {
     private static final Path UPTIME = Path.of("/proc/uptime");
     private static final long ORIGIN = System.nanoTime();
 
-    private static long wallOffset = MILLISECONDS.toNanos(System.currentTimeMillis());
+    private static volatile long wallOffset = MILLISECONDS.toNanos(System.currentTimeMillis());
     private static final @Nullable Long UPTIME_AT_ORIGIN = uptime();
-    private static long suspended;
+    private static volatile long suspended;
 
     private Clock() {}
 
-    static synchronized long now() {
+    /** Takes no lock unless the wall clock has jumped. On a busy machine, renewals would wait in the convoy behind that lock. */
+    static long now() {
+        long wall = MILLISECONDS.toNanos(System.currentTimeMillis());
+        long awake = System.nanoTime() - ORIGIN;
+        if (Math.abs(wall - awake - wallOffset) > JUMP_THRESHOLD) {
+            recordJump();
+        }
+        return awake + suspended;
+    }
+
+    private static synchronized void recordJump() {
         long wall = MILLISECONDS.toNanos(System.currentTimeMillis());
         long awake = System.nanoTime() - ORIGIN;
         long jump = wall - awake - wallOffset;
-        wallOffset = wall - awake;
         if (jump > JUMP_THRESHOLD) {
             Long uptime = uptime();
             if (uptime == null || UPTIME_AT_ORIGIN == null) {
@@ -45,7 +54,8 @@ final class Clock {
                 suspended = Math.max(suspended, uptime - UPTIME_AT_ORIGIN - (System.nanoTime() - ORIGIN));
             }
         }
-        return awake + suspended;
+        // This comes last, so that a thread that sees no jump also sees the time of the suspend.
+        wallOffset = wall - awake;
     }
 
     /** Converts a wait or timeout. A negative duration counts as zero, as in {@code java.util.concurrent}. */

@@ -15,6 +15,9 @@ final class ConnectionPool {
     /** The number of exchanges in flight. {@link Connections} guards it. */
     int exchanges;
 
+    /** Estimates the pool's sockets as its most exchanges at once. The minimum keeps the number of small draining pools low too. */
+    int sockets = Slots.COUNT;
+
     /** The selector thread joins the group of the thread that builds the {@code HttpClient}. */
     private final ThreadGroup selectorGroup = Thread.currentThread().getThreadGroup();
 

@@ -11,7 +11,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
-import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jetbrains.annotations.Nullable;
 
@@ -23,20 +22,17 @@ import org.jetbrains.annotations.Nullable;
  *
  * <p>A replaced pool is <i>draining</i>: its exchanges continue, and the last one closes it. A wait or an event stream can thus keep the
  * pool's idle sockets open until they time out. So that repeated failures cannot use up the process's files, a pool is replaced only once a
- * minute while several are draining.
+ * minute while the draining pools may have many sockets.
  */
 final class Connections {
-    /** Allows for one lost SYN, which is resent after a second. It does not include the lookup of the URL's host. */
-    private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
-
-    /** {@code java.net.http} counts the TLS handshake and the lookup of a proxy as part of connecting. */
-    private static final Duration TLS_OR_PROXY_CONNECT_TIMEOUT = Duration.ofSeconds(4);
+    /** Includes the TLS handshake. Without TLS, {@link ConnectTimer} normally gives up sooner. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(4);
 
     private static final long REPLACEMENT_INTERVAL = MINUTES.toNanos(1);
-    private static final int MAX_DRAINING = 2;
+    private static final int MAX_DRAINING_SOCKETS = 128;
 
     /** A stale connection that breaks costs one quick retry, but a silent one costs 8 s. */
-    private static final int MAX_DRAINING_AFTER_SILENCE = 4;
+    private static final int MAX_DRAINING_SOCKETS_AFTER_SILENCE = 384;
 
     private final HostAddresses addresses = new HostAddresses();
     private final HttpClient.Builder builder = HttpClient.newBuilder()
@@ -44,12 +40,13 @@ final class Connections {
             .version(HttpClient.Version.HTTP_1_1)
             // A redirect could leak the token.
             .followRedirects(HttpClient.Redirect.NEVER)
+            .connectTimeout(CONNECT_TIMEOUT)
             .proxy(addresses)
-            .executor(Threads.POOL);
+            .executor(Threads.HTTP_EVENTS);
 
     private @Nullable ConnectionPool current;
     private long keptUntil;
-    private int draining;
+    private int drainingSockets;
     private boolean isClosed;
 
     /** The pool and the address that one exchange uses. */
@@ -78,7 +75,7 @@ final class Connections {
         void failed(Throwable cause) {
             address.leave().run();
             if (pool != null && !isConnectFailure(cause)) {
-                replace(pool, baseUrl, cause instanceof HttpTimeoutException ? MAX_DRAINING_AFTER_SILENCE : MAX_DRAINING);
+                replace(pool, baseUrl, cause instanceof HttpTimeoutException ? MAX_DRAINING_SOCKETS_AFTER_SILENCE : MAX_DRAINING_SOCKETS);
             }
         }
 
@@ -98,9 +95,7 @@ final class Connections {
         }
     }
 
-    Connections(List<String> urls, @Nullable SSLContext sslContext) {
-        boolean isDirectHttp = urls.stream().map(URI::create).allMatch(HostAddresses::isDirectHttp);
-        builder.connectTimeout(isDirectHttp ? CONNECT_TIMEOUT : TLS_OR_PROXY_CONNECT_TIMEOUT);
+    Connections(@Nullable SSLContext sslContext) {
         if (sslContext != null) {
             builder.sslContext(sslContext);
         }
@@ -130,6 +125,7 @@ final class Connections {
             keptUntil = Clock.now() + REPLACEMENT_INTERVAL;
         }
         current.exchanges++;
+        current.sockets = Math.max(current.sockets, current.exchanges);
         return current;
     }
 
@@ -142,8 +138,8 @@ final class Connections {
         }
     }
 
-    private synchronized void replace(ConnectionPool pool, String failedUrl, int maxDraining) {
-        boolean isUrgent = pool.respondedUrls.contains(failedUrl) && draining < maxDraining;
+    private synchronized void replace(ConnectionPool pool, String failedUrl, int maxDrainingSockets) {
+        boolean isUrgent = pool.respondedUrls.contains(failedUrl) && drainingSockets < maxDrainingSockets;
         if (pool == current && (isUrgent || Clock.now() >= keptUntil)) {
             drainCurrent();
         }
@@ -152,13 +148,13 @@ final class Connections {
     private void drainCurrent() {
         ConnectionPool pool = current;
         current = null;
-        draining++;
+        drainingSockets += pool.sockets;
         closeIfDrained(pool);
     }
 
     private void closeIfDrained(ConnectionPool pool) {
         if (pool.exchanges == 0) {
-            draining--;
+            drainingSockets -= pool.sockets;
             pool.close();
         }
     }

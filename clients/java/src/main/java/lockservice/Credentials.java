@@ -7,7 +7,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -17,14 +16,13 @@ import org.jetbrains.annotations.Nullable;
 final class Credentials {
     private static final long REREAD_INTERVAL = SECONDS.toNanos(1);
 
-    private final List<String> urls;
     private final @Nullable Supplier<String> callback;
     private final @Nullable Path keyFile;
     private final @Nullable PemFiles pemFiles;
 
-    private @Nullable String key;
-    private Connections http;
-    private long readAt = Clock.now();
+    private volatile @Nullable String key;
+    private volatile Connections http;
+    private volatile long readAt = Clock.now();
 
     /** What one attempt presents to the service. This is not a record, because a record would print the token. */
     static final class Identity {
@@ -38,13 +36,11 @@ final class Credentials {
     }
 
     Credentials(
-            List<String> urls,
             @Nullable Supplier<String> callback,
             @Nullable String key,
             @Nullable Path keyFile,
             @Nullable SSLContext sslContext,
             @Nullable PemFiles pemFiles) {
-        this.urls = urls;
         this.callback = callback;
         this.keyFile = callback == null && key == null ? keyFile : null;
         this.pemFiles = sslContext == null ? pemFiles : null;
@@ -53,7 +49,7 @@ final class Credentials {
             if (this.keyFile != null) {
                 this.key = readKey(this.keyFile);
             }
-            http = new Connections(urls, this.pemFiles == null ? sslContext : this.pemFiles.loadIfChanged());
+            http = new Connections(this.pemFiles == null ? sslContext : this.pemFiles.loadIfChanged());
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalArgumentException("Cannot load the client's credentials: " + e, e);
         }
@@ -61,12 +57,11 @@ final class Credentials {
 
     Identity current() {
         String token = callback == null ? null : validToken(callback.get());
-        synchronized (this) {
-            if (Clock.now() - readAt > REREAD_INTERVAL) {
-                reread();
-            }
-            return new Identity(token == null ? key : token, http);
+        // Renewals must not queue for a lock behind a burst. Threads that race here only read the files twice.
+        if ((keyFile != null || pemFiles != null) && Clock.now() - readAt > REREAD_INTERVAL) {
+            reread();
         }
+        return new Identity(token == null ? key : token, http);
     }
 
     /** Returns whether there are other credentials than those that the service has just rejected. */
@@ -100,7 +95,7 @@ final class Credentials {
             if (changed != null) {
                 // Pooled connections and resumed TLS sessions would keep presenting the old certificate.
                 Connections previous = http;
-                http = new Connections(urls, changed);
+                http = new Connections(changed);
                 previous.close();
             }
         } catch (IOException | GeneralSecurityException e) {

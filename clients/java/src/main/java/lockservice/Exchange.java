@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -13,8 +14,10 @@ import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.net.http.HttpTimeoutException;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
@@ -55,8 +58,13 @@ final class Exchange implements AutoCloseable {
     private final AtomicReference<Upload> upload = new AtomicReference<>(Upload.NOT_STARTED);
     private final ByteArrayOutputStream received = new ByteArrayOutputStream();
     private final Semaphore progress = new Semaphore(0);
+    private final ConnectTimer connectTimer = new ConnectTimer();
     private final Future<?> task;
 
+    /** Whether an exchange without TLS has no connection yet. With TLS, the end of the TCP connect cannot be observed. */
+    private volatile boolean isConnecting;
+
+    private volatile @Nullable Thread sender;
     private volatile long deadline;
     private volatile Credentials.@Nullable Identity identity;
     private volatile Connections.@Nullable Route route;
@@ -77,8 +85,9 @@ final class Exchange implements AutoCloseable {
         this.responseTimeout = responseTimeout;
         closeSignal = signal;
         startedAt = requester.recordClock.getAsLong();
+        isConnecting = baseUrl.startsWith("http:");
         deadline = sentAt + responseTimeout;
-        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(baseUrl + request.target())).method(request.method(), publisher());
+        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(baseUrl + request.target())).method(request.method(), new Body());
         request.headers().forEach(builder::header);
         task = Threads.POOL.submit(() -> run(builder));
     }
@@ -173,7 +182,10 @@ final class Exchange implements AutoCloseable {
             if (cause != null) {
                 throw unreachable(cause);
             }
-            closeSignal.await(progress, left);
+            if (isConnecting && sender != null && connectTimer.advance(sender)) {
+                throw unreachable(new HttpConnectTimeoutException("HTTP connect timed out"));
+            }
+            closeSignal.await(progress, isConnecting ? Math.min(left, ConnectTimer.TICK) : left);
             progress.drainPermits();
         }
     }
@@ -200,10 +212,8 @@ final class Exchange implements AutoCloseable {
             if (current.token != null) {
                 builder.header("Authorization", "Bearer " + current.token);
             }
-            if (request.body().length == 0) {
-                startUpload();
-            }
             route = current.http.routeTo(baseUrl);
+            sender = Thread.currentThread();
             route.send(builder.build(), this::onHead);
             isComplete = failure == null;
         } catch (Throwable e) {
@@ -212,7 +222,23 @@ final class Exchange implements AutoCloseable {
         progress.release();
     }
 
-    /** The HTTP client asks for the body only once it has a connection. Until then, the request cannot have been applied. */
+    /** The HTTP client asks for the body and its length only once it has a connection. Until then, nothing can have been applied. */
+    private final class Body implements BodyPublisher {
+        @Override
+        public long contentLength() {
+            isConnecting = false;
+            if (request.body().length == 0) {
+                startUpload();
+            }
+            return request.body().length;
+        }
+
+        @Override
+        public void subscribe(Flow.Subscriber<? super ByteBuffer> subscriber) {
+            publisher().subscribe(subscriber);
+        }
+    }
+
     private BodyPublisher publisher() {
         byte[] body = request.body();
         if (body.length == 0) {
@@ -225,7 +251,7 @@ final class Exchange implements AutoCloseable {
                     return chunk;
                 })
                 .iterator();
-        return BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(chunks), body.length);
+        return BodyPublishers.ofByteArrays(chunks);
     }
 
     /** Aborting is asynchronous. Without this check, a request that was reported as not sent could still go out. */

@@ -33,10 +33,6 @@ final class HostAddresses extends ProxySelector {
      */
     record Choice(int count, Runnable leave) {}
 
-    static boolean isDirectHttp(URI url) {
-        return url.getScheme().equals("http") && configuredProxies(url).equals(DIRECT);
-    }
-
     Choice resolve(URI url) {
         String authority = url.getAuthority();
         List<InetAddress> all = addressesOf(url);
@@ -62,7 +58,8 @@ final class HostAddresses extends ProxySelector {
 
     private static List<InetAddress> addressesOf(URI url) {
         try {
-            return isDirectHttp(url) ? List.of(InetAddress.getAllByName(url.getHost())) : List.of();
+            boolean canChoose = url.getScheme().equals("http") && configuredProxies(url).equals(DIRECT);
+            return canChoose ? List.of(InetAddress.getAllByName(url.getHost())) : List.of();
         } catch (UnknownHostException e) {
             // A pooled connection may still work. Otherwise the request reports the failure.
             return List.of();

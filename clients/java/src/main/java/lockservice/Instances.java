@@ -19,8 +19,7 @@ final class Instances {
     /** How long the resources of a failed instance go to the other instances. */
     private static final long AVOIDED_FOR = TimeUnit.MINUTES.toNanos(1);
 
-    final List<String> urls;
-
+    private final List<String> urls;
     private final Map<String, Long> failedAt = new HashMap<>();
     private final Map<Object, ExpectedResponse> expected = new ConcurrentHashMap<>();
 

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jetbrains.annotations.Nullable;
 
@@ -81,12 +82,17 @@ final class Leases {
                         unwanted.release();
                     }
                 });
+                // Renewal must not wait for the caller. A virtual thread behind thousands of others may not run again within the TTL.
+                AtomicReference<Lease> granted = new AtomicReference<>();
+                call.onResponse = response -> granted.set(track(toLease(resource, response), autoRenew));
                 try {
                     Response response = requester.await(call);
-                    Lease lease = toLease(resource, response);
-                    if (lease == null || hold(lease, autoRenew)) {
+                    Lease lease = granted.get();
+                    // The lease is already tracked, so close() either finds it, or has set the signal.
+                    if (lease == null || (lease.isHeld() && !requester.closeSignal.isClosed())) {
                         return new Outcome(response, lease);
                     }
+                    lease.release();
                 } catch (LeaseLostException e) {
                     // An earlier attempt was granted a lease that has ended since. Start again with a new idempotency key.
                 }
@@ -164,7 +170,7 @@ final class Leases {
     Response sendCleanup(Call call) {
         cleanups.begin();
         try {
-            return Threads.uninterruptibly(() -> requester.await(call));
+            return requester.sendCleanup(call);
         } finally {
             cleanups.end();
         }
@@ -225,15 +231,13 @@ final class Leases {
         return new Lease(this, resource, state);
     }
 
-    /** Starts tracking a lease. Returns false, and releases the lease, if it has almost expired or the client was closed meanwhile. */
-    private boolean hold(Lease lease, boolean autoRenew) {
-        lease.outlivesClient = !autoRenew;
-        // Register first: close() then either finds the lease, or has set the signal that is read below.
-        held.put(lease.id(), lease);
-        if (!lease.isHeld() || requester.closeSignal.isClosed()) {
-            lease.release();
-            return false;
+    /** Starts tracking a lease, unless it has almost expired, and returns it. */
+    private @Nullable Lease track(@Nullable Lease lease, boolean autoRenew) {
+        if (lease == null || !lease.isHeld()) {
+            return lease;
         }
+        lease.outlivesClient = !autoRenew;
+        held.put(lease.id(), lease);
         lease.state.addListener(() -> {
             if (lease.state.status() == LeaseState.Status.LOST) {
                 held.remove(lease.id());
@@ -241,7 +245,7 @@ final class Leases {
             }
         });
         renewer.add(lease.state, autoRenew);
-        return true;
+        return lease;
     }
 
     private void renewOnce(List<LeaseState> leases, long resendAt) throws InterruptedException {

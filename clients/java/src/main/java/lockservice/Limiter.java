@@ -23,12 +23,20 @@ final class Limiter {
 
     /** Sends a call when a slot is free. During an outage, its time in the queue counts towards its retry timeout. */
     Response run(long retryTimeout, CloseSignal closeSignal, Sender sender) throws InterruptedException {
+        return slots.enter(queuedCall(retryTimeout, sender)).await(Clock.FOREVER, closeSignal).orElseThrow();
+    }
+
+    /** Like {@link #run}, but neither an interrupt nor closing the client ends the call. */
+    Response runUninterruptibly(long retryTimeout, Sender sender) {
+        return slots.runUninterruptibly(queuedCall(retryTimeout, sender));
+    }
+
+    private Threads.Blocking<Response> queuedCall(long retryTimeout, Sender sender) {
         long start = Clock.now();
-        Turn<Response> turn = slots.enter(() -> {
+        return () -> {
             long usedRetryTime = timeInOutage(Clock.now() - start, Math.max(retryTimeout, Round.MIN_ATTEMPT_TIME));
             return send(sender, retryTimeout - usedRetryTime);
-        });
-        return turn.await(Clock.FOREVER, closeSignal).orElseThrow();
+        };
     }
 
     /** Returns how long a call has been queued during the current outage, or fails the call if that is above the limit. */

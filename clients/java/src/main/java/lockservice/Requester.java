@@ -81,12 +81,16 @@ final class Requester {
             return waits.send(call);
         }
         Limiter limiter = call.isForHolder ? holderCalls : calls;
-        long timeout = Math.min(retryTimeout, call.retryLimit);
-        return limiter.run(timeout, closeSignalOf(call), remaining -> new Round(this, call, 0, remaining).run());
+        return limiter.run(Math.min(retryTimeout, call.retryLimit), closeSignal, withoutWait(call));
     }
 
-    CloseSignal closeSignalOf(Call call) {
-        return call.isCleanup ? CloseSignal.NEVER : closeSignal;
+    /** Sends a cleanup regardless of interrupts. */
+    Response sendCleanup(Call call) {
+        return holderCalls.runUninterruptibly(Math.min(retryTimeout, call.retryLimit), withoutWait(call));
+    }
+
+    Limiter.Sender withoutWait(Call call) {
+        return timeout -> new Round(this, call, 0, timeout).run();
     }
 
     /** Makes a single attempt. Its instance counts as failed if there is no response at {@code resendAt}, but the attempt continues. */

@@ -45,7 +45,7 @@ final class Round {
         this.call = call;
         this.wait = wait;
         this.retryTimeout = retryTimeout;
-        closeSignal = requester.closeSignalOf(call);
+        closeSignal = call.isCleanup ? CloseSignal.NEVER : requester.closeSignal;
         logsOutages = call.wait > 0;
         Call.Request serialized = call.toRequest(wait);
         request = call.needsKey ? serialized.with("Idempotency-Key", UUID.randomUUID().toString()) : serialized;
@@ -57,7 +57,9 @@ final class Round {
         // Omitting waitMs is not enough for a try, because once then waits for 10 s.
         boolean isTry = wait == 0 && call.wait > 0;
         try {
-            return retry(isTry ? request.waitingAtMost(0) : request);
+            Response response = retry(isTry ? request.waitingAtMost(0) : request);
+            call.onResponse.accept(response);
+            return response;
         } catch (InterruptedException e) {
             InterruptedException interrupted = new InterruptedException("Interrupted during " + call.method + " " + call.path() + ".");
             interrupted.initCause(mayBeApplied ? outcomeUnknown() : lastFailure);

@@ -14,8 +14,16 @@ final class Slots {
     private int running;
 
     /** Adds a call. The caller must await the result. */
-    synchronized <T> Turn<T> enter(Threads.Blocking<T> call) {
-        Turn<T> turn = new Turn<>(call, this::leave);
+    <T> Turn<T> enter(Threads.Blocking<T> call) {
+        return add(new Turn<>(call, Threads.isVirtual(), this::leave));
+    }
+
+    /** Runs a call in the pool, where no interrupt reaches it. It takes no thread of the pool while it is queued. */
+    <T> T runUninterruptibly(Threads.Blocking<T> call) {
+        return add(new Turn<>(call, true, this::leave)).awaitUninterruptibly();
+    }
+
+    private synchronized <T> Turn<T> add(Turn<T> turn) {
         queued.add(turn);
         advance();
         return turn;

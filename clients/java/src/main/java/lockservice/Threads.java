@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,6 +31,12 @@ final class Threads {
     private static final @Nullable Method IS_VIRTUAL = findIsVirtual();
 
     static final ExecutorService POOL = new Pool();
+
+    /**
+     * Runs the short internal tasks of {@code HttpClient}. With an unbounded pool, its only selector thread would start a thread for each
+     * event of a burst. On a busy machine it then falls seconds behind, so that connects time out and renewals are late.
+     */
+    static final ThreadPoolExecutor HTTP_EVENTS = boundedPool(Math.max(8, Runtime.getRuntime().availableProcessors()));
 
     private Threads() {}
 
@@ -134,6 +141,12 @@ final class Threads {
         DelegatedCall<T> delegated = new DelegatedCall<>(call);
         delegated.start();
         return delegated.awaitUninterruptibly();
+    }
+
+    private static ThreadPoolExecutor boundedPool(int size) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(size, size, 10, SECONDS, new LinkedBlockingQueue<>(), task -> daemon("io", task));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     private static @Nullable Method findIsVirtual() {

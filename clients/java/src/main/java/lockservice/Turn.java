@@ -35,10 +35,11 @@ final class Turn<T> implements Comparable<Turn<?>> {
     private final @Nullable DelegatedCall<T> delegated;
     private volatile Stage stage = Stage.QUEUED;
 
-    Turn(Threads.Blocking<T> call, Consumer<Turn<?>> leave) {
+    /** {@code isDelegated} must be set for a virtual thread, and for {@link #awaitUninterruptibly}. */
+    Turn(Threads.Blocking<T> call, boolean isDelegated, Consumer<Turn<?>> leave) {
         this.call = call;
         this.leave = leave;
-        delegated = Threads.isVirtual() ? new DelegatedCall<>(this::runAndLeave) : null;
+        delegated = isDelegated ? new DelegatedCall<>(this::runAndLeave) : null;
     }
 
     /** Lets the call run. It never throws. */
@@ -83,6 +84,15 @@ final class Turn<T> implements Comparable<Turn<?>> {
         }
         leave.accept(this);
         return Optional.empty();
+    }
+
+    /** Returns the call's result regardless of interrupts. The caller keeps its interrupt status. */
+    T awaitUninterruptibly() {
+        admission.acquireUninterruptibly();
+        if (stage == Stage.DELEGATED) {
+            return delegated.awaitUninterruptibly();
+        }
+        return Requester.unchecked(this::runAndLeave);
     }
 
     @Override

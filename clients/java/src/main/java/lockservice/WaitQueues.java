@@ -39,7 +39,7 @@ final class WaitQueues {
 
     /** Adds a call. The caller must await the result. */
     synchronized <T> Turn<T> enter(Object resource, Threads.Blocking<T> wait) {
-        Turn<T> turn = new Turn<>(wait, ended -> leave(resource, ended));
+        Turn<T> turn = new Turn<>(wait, Threads.isVirtual(), ended -> leave(resource, ended));
         WaitQueue queue = byResource.computeIfAbsent(resource, key -> new WaitQueue());
         queue.queued.add(turn);
         advance(queue);

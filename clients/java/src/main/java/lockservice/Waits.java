@@ -37,7 +37,7 @@ final class Waits {
             return response.get();
         }
         // Rule 3: the resource may be free, and only the service knows.
-        return lastTries.run(requester.retryTimeout, requester.closeSignal, timeout -> new Round(requester, call, 0, timeout).run());
+        return lastTries.run(requester.retryTimeout, requester.closeSignal, requester.withoutWait(call));
     }
 
     /** Rules 1 and 2. Returns nothing if the wait ends in the client. */

@@ -1,6 +1,7 @@
 package lockservice;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,7 +19,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -71,6 +74,26 @@ class ConnectionsTest extends TestService {
             runJava("-Djdk.net.hosts.file=" + hosts, "-Dsun.net.inetaddr.ttl=0", FirstCall.class.getName(), url, "30");
         } finally {
             resolver.thread().interrupt();
+        }
+    }
+
+    @Test
+    void busyClientDoesNotGiveUpAConnectAfterOneAndAHalfSeconds() throws Exception {
+        Semaphore unblock = new Semaphore(0);
+        int blockers = Threads.HTTP_EVENTS.getMaximumPoolSize() + 1;
+        Thread sender = inThread(new CompletableFuture<>()::get).thread();
+        try {
+            for (int i = 0; i < blockers; i++) {
+                Threads.HTTP_EVENTS.execute(unblock::acquireUninterruptibly);
+            }
+            ConnectTimer timer = new ConnectTimer();
+            for (int tick = 0; tick < 18; tick++) {
+                Thread.sleep(100);
+                assertFalse(timer.advance(sender));
+            }
+        } finally {
+            unblock.release(blockers);
+            sender.interrupt();
         }
     }
 

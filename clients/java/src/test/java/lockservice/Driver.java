@@ -196,13 +196,17 @@ public final class Driver {
         client = builder.build();
     }
 
-    private void spawn(JsonNode step) {
+    private void spawn(JsonNode step) throws ReflectiveOperationException {
         List<Future<Object>> copies = new ArrayList<>();
         for (int number = 0; number < step.get("count").asInt(); number++) {
             ObjectNode copy = step.get("step").deepCopy();
             copy.put("name", copy.path("name").asText().replace("{i}", String.valueOf(number)));
             FutureTask<Object> task = new FutureTask<>(() -> answer(copy));
-            Threads.daemon("caller", task).start();
+            if (Runtime.version().feature() >= 21) {
+                Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, task);
+            } else {
+                Threads.daemon("caller", task).start();
+            }
             copies.add(task);
         }
         spawned.put(step.get("id").asText(), copies);

@@ -48,6 +48,30 @@ class VirtualThreadsTest extends WaitsTest {
             pinBehindAFullQueue(0, 128, client -> client.rateLimit("a", 1, LONG).take(1, LONG));
             pinBehindAFullQueue(64, 64, client -> client.rateLimit(UUID.randomUUID().toString(), 1, LONG).take(1, LONG));
             pinBehindAFullQueue(128, 64, client -> client.rateLimit("busy", 1, LONG).take(1, Duration.ofMillis(1)));
+            renewWhileTheCallerCannotRun();
+        }
+
+        private static void renewWhileTheCallerCannotRun() throws Exception {
+            CountDownLatch pinned = new CountDownLatch(1);
+            FakeService.Script script = request -> {
+                pinned.await();
+                return request.path().endsWith("/renew") ? Reply.renewed(15_000) : Reply.grant(15_000);
+            };
+            try (FakeService service = new FakeService(script);
+                    LockServiceClient client = service.client().build()) {
+                Background<Lease> caller = inVirtualThread(() -> client.lock("a").acquire());
+                eventually(() -> caller.thread().getState() == Thread.State.WAITING && service.callsTo("/acquire") == 1);
+
+                inVirtualThread(() -> {
+                    synchronized (pinned) {
+                        pinned.countDown();
+                        eventually(() -> !service.requestsTo("/renew").isEmpty());
+                        return null;
+                    }
+                });
+
+                caller.result().get().check();
+            }
         }
 
         /** The service responds only when a caller at the end of the queue has pinned the only carrier thread. */
