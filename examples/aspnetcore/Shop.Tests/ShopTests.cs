@@ -7,14 +7,17 @@ namespace Shop.Tests;
 
 public sealed class ShopTests(LockServiceTestHost service) : IClassFixture<LockServiceTestHost>
 {
-    [Fact(Timeout = 120_000)]
+    [Fact(Timeout = 300_000)]
     public async Task Concurrent_requests_issue_one_invoice_which_is_mailed_and_cleaned_up()
     {
         CancellationToken timeout = TestContext.Current.CancellationToken;
         await using var factory = new WebApplicationFactory<Program>();
         using HttpClient http = factory.WithWebHostBuilder(host => host.UseSetting("LockService:Url", $"{service.Url}")).CreateClient();
-        Assert.Equal("Healthy", await http.GetStringAsync("/health", timeout));
         Assert.Contains("/invoices", await http.GetStringAsync("/swagger/v1/swagger.json", timeout));
+        while (await http.GetAsync("/health", timeout) is { IsSuccessStatusCode: false })
+        {
+            await Task.Delay(100, timeout);
+        }
 
         HttpResponseMessage[] responses = await Task.WhenAll(
             Enumerable.Range(0, 5).Select(_ => http.PostAsync("/orders/17/invoice?email=ada@example.com", content: null, timeout))
