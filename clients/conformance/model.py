@@ -9,7 +9,6 @@ import re
 import threading
 import time
 from dataclasses import dataclass, field
-from functools import cached_property
 from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
@@ -32,9 +31,9 @@ class Request:
     instance: int = 0
     at: float = field(default_factory=time.monotonic)
 
-    @cached_property
+    @property
     def path(self) -> str:
-        return urlsplit(self.target).path
+        return self.target.partition("?")[0]
 
     @property
     def parts(self) -> list[str]:

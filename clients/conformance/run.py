@@ -32,6 +32,10 @@ class Failure(Exception):
     pass
 
 
+class NotApplicable(Exception):
+    """The client has no method for a call that the scenario needs."""
+
+
 def wait_until(is_true: Callable[[], object], what: str) -> None:
     deadline = time.monotonic() + TIMEOUT
     while not is_true():
@@ -96,7 +100,10 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
         key_file.write_text(f"{scenario['keyInFile']}\n")
         options["keyFile"] = str(key_file)
     try:
-        expect({}, driver.do({"do": "open", **options}), "open")
+        opened = driver.do({"do": "open", **options})
+        expect({}, opened, "open")
+        if scenario.get("needs") in opened.get("lacks", []):
+            raise NotApplicable
         for step in scenario["steps"]:
             if "keyInFile" in step:
                 key_file.write_text(f"{step['keyInFile']}\n")
@@ -137,9 +144,7 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
             keys = [one.headers.get("idempotency-key") for one in service.requests if applies_to(wanted, one)]
             return len(keys) >= int(wanted.get("count", 0)) and len(set(keys)) >= int(wanted.get("keys", 0))
 
-        with service.changed:
-            if not service.changed.wait_for(is_reached, TIMEOUT):
-                raise Failure(f"The expected requests did not arrive: {wanted}")
+        wait_until(is_reached, f"the requests {wanted}")
     elif "request" in step:
         request = step["request"]
         kind, name, *verb = request["path"].removeprefix("/v1/").split("/")
@@ -218,6 +223,7 @@ def main() -> int:
     chosen = [one for one in table if given.only in one["name"]]
     local = threading.local()
     drivers: list[Driver] = []
+    skipped: list[str] = []
     burst_lanes = threading.Semaphore(2)
 
     def run(scenario: dict[str, Any]) -> bool:
@@ -227,6 +233,10 @@ def main() -> int:
         try:
             run_scenario(scenario, local.driver, given.service if scenario.get("service") else None)
             return True
+        except NotApplicable:
+            print(f"SKIPPED: {scenario['name']}\n  The client lacks {scenario['needs']}.", flush=True)
+            skipped.append(scenario["name"])
+            return False
         except Exception as failure:  # One failure must not hide the others.
             reason = str(failure) if isinstance(failure, Failure) else repr(failure)
             print(f"FAILED: {scenario['name']}\n  {reason}", flush=True)
@@ -245,8 +255,9 @@ def main() -> int:
     finally:
         for driver in drivers:
             driver.end()
-    print(f"{passed} of {len(chosen)} scenarios passed.")
-    return 0 if chosen and passed == len(chosen) else 1
+    applicable = len(chosen) - len(skipped)
+    print(f"{passed} of {applicable} scenarios passed.")
+    return 0 if applicable and passed == applicable else 1
 
 
 if __name__ == "__main__":

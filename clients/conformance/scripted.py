@@ -10,6 +10,7 @@ import socket
 import threading
 import time
 from concurrent.futures import Future, wait
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 from urllib.parse import urlsplit
@@ -23,14 +24,18 @@ _FIRST_HEARTBEAT, _HEARTBEAT_INTERVAL = 3.0, 2.0
 
 
 class Service:
-    """One or more instances of a service."""
+    """One or more instances of a service.
+
+    Requests take no lock before their heartbeats begin, and rely on atomic list operations. On a busy machine, a burst would form a convoy
+    at that lock, time out, and lengthen the convoy with its retries.
+    """
 
     def __init__(self, instances: int, script: list[dict[str, Any]], real: str | None, base_path: str, resource: str) -> None:
         """Numbers the instances in the order in which clients must prefer them for ``resource``."""
         self.base_path = base_path.rstrip("/")
         self.requests: list[Request] = []
-        self.changed = threading.Condition()
-        self._script = [{"times": 1, **fault} for fault in script]
+        self._script = [(fault, [None] * fault.get("times", 1)) for fault in script]
+        """Each fault, and an element for each of its remaining uses."""
         self._healed = threading.Event()
         self._arrived = {fault["after"]: threading.Event() for fault in script if "after" in fault}
         self._answer = _Proxy(real).answer if real else Model().answer
@@ -81,10 +86,9 @@ class Service:
 
     def heal(self) -> None:
         """Removes the remaining faults and lets delayed responses continue."""
-        with self.changed:
-            self._script.clear()
-            for event in (self._healed, *self._arrived.values()):
-                event.set()
+        self._script.clear()
+        for event in (self._healed, *self._arrived.values()):
+            event.set()
 
     def end(self) -> None:
         self.heal()
@@ -102,18 +106,16 @@ class Service:
 
     def take_fault(self, request: Request) -> dict[str, Any]:
         """Returns the next entry of the script that matches the request, or an empty one."""
-        with self.changed:
-            faults = [one for one in self._script if one["times"] > 0 and applies_to(one, request)]
-            fault: dict[str, Any] = faults[0] if faults else {}
-            if faults:
-                fault["times"] -= 1
-            return fault
+        for fault, uses in self._script:
+            if applies_to(fault, request):
+                with suppress(IndexError):
+                    uses.pop()
+                    return fault
+        return {}
 
     def serve(self, request: Request, fault: dict[str, Any]) -> Response | None:
         """Returns the response to a request, or None if the connection must be closed instead."""
-        with self.changed:
-            self.requests.append(request)
-            self.changed.notify_all()
+        self.requests.append(request)
         for suffix, event in self._arrived.items():
             if request.path.endswith(suffix):
                 event.set()
