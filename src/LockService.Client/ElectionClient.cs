@@ -82,13 +82,13 @@ public partial class ElectionClient
                     Log.Elected(Logger, name, leadership.Term);
                     return await leadership.RunAsync(stop => work(leadership, stop), cancellationToken).ConfigureAwait(false);
                 }
-                catch (LeaseLostException e) when (leadership.Lease.IsGivenUp && e.InnerException is null or OperationCanceledException)
+                catch (LeaseLostException e) when (leadership.WasLost && e.InnerException is null or OperationCanceledException)
                 {
-                    // The application has disposed the handle or the client, which needs no warning.
+                    // The lease has logged its loss, unless the application disposed the handle or the client.
                 }
                 catch (LeaseLostException e) when (leadership.WasLost)
                 {
-                    Log.Lost(Logger, e.InnerException is OperationCanceledException ? null : e.InnerException, name, leadership.Term);
+                    Log.FailedAfterTerm(Logger, e.InnerException, name, leadership.Term);
                 }
             }
         }
@@ -191,8 +191,8 @@ public partial class ElectionClient
         [LoggerMessage(1, LogLevel.Information, "Became the leader of {Election} in term {Term}.")]
         internal static partial void Elected(ILogger logger, string election, long term);
 
-        [LoggerMessage(2, LogLevel.Warning, "Lost the leadership of {Election} in term {Term}.")]
-        internal static partial void Lost(ILogger logger, Exception? exception, string election, long term);
+        [LoggerMessage(2, LogLevel.Warning, "The work of the leader of {Election} failed after term {Term} had ended.")]
+        internal static partial void FailedAfterTerm(ILogger logger, Exception? exception, string election, long term);
     }
 }
 
@@ -242,7 +242,7 @@ public class LeadershipHandle : LeaseHandle
         if (!result.SucceededUnless(ErrorCodes.LeaseLost))
         {
             Lease.End();
-            throw new LeaseLostException();
+            throw new LeaseLostException(Lease);
         }
     }
 }

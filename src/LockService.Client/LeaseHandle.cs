@@ -97,7 +97,7 @@ public abstract class LeaseHandle : IAsyncDisposable
     {
         if (!IsHeld)
         {
-            throw new LeaseLostException();
+            throw new LeaseLostException(Lease);
         }
     }
 
@@ -140,10 +140,10 @@ public abstract class LeaseHandle : IAsyncDisposable
         }
         catch (Exception e) when (WasLost && e is not LeaseLostException)
         {
-            throw new LeaseLostException(e);
+            throw new LeaseLostException(Lease, e);
         }
 
-        return WasLost ? throw new LeaseLostException() : result;
+        return WasLost ? throw new LeaseLostException(Lease) : result;
     }
 
     /// <summary>Releases the lease in the background. Called from a finalizer, which cannot wait.</summary>
@@ -193,7 +193,7 @@ public abstract class LeaseHandle : IAsyncDisposable
                     Lease.End();
                 }
 
-                throw new LeaseLostException();
+                throw new LeaseLostException(Lease);
             }
 
             Forget();

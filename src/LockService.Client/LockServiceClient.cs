@@ -19,7 +19,7 @@ public class LockServiceClient : IAsyncDisposable, IDisposable
 
     /// <summary>Creates a client, which connects on its first call.</summary>
     /// <param name="options">The service's URL and other settings. By default they come from environment variables.</param>
-    /// <param name="logger">Receives warnings about outages, failed handlers, and leases that could not be renewed or released.</param>
+    /// <param name="logger">Receives warnings about outages, failed handlers, and leases that were lost or could not be released.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="IOException">A key or certificate file cannot be read.</exception>
     public LockServiceClient(LockServiceOptions? options = null, ILogger<LockServiceClient>? logger = null)
@@ -93,8 +93,10 @@ public class LockServiceClient : IAsyncDisposable, IDisposable
     }
 
     /// <summary>
-    /// Asks all work to stop: cancels the tokens of handles and handlers, stops the consumers, and withdraws the requests for leases. Waits up
-    /// to 5 s for that work and up to 10 s for its releases, and then fails the remaining calls with <see cref="ObjectDisposedException"/>.
+    /// Stops the consumers as usual and waits for them, unless a handler is the caller. Their handlers get the
+    /// <see cref="ConsumerOptions.ShutdownTimeout"/>, and can still use the client. Then cancels the tokens of all handles, and ends waits,
+    /// queued calls and watchers with <see cref="ObjectDisposedException"/>. Waits up to 5 s for the work under the handles and up to 10 s for
+    /// its releases, and then fails the remaining calls.
     /// </summary>
     /// <remarks>
     /// A lease is renewed until its handle is disposed or its function returns, and is released only then, even if that is after this

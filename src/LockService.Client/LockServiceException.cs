@@ -1,4 +1,5 @@
 using System.Net;
+using LockService.Client.Leasing;
 using LockService.Contracts;
 using LockService.Contracts.Preview.RateLimits;
 
@@ -39,6 +40,19 @@ public sealed class LockServiceException(Problem problem) : Exception($"{problem
 }
 
 /// <summary>The lease was lost, so another client may hold the resource now. Stop working and do not write anything more.</summary>
-/// <param name="innerException">The exception with which the interrupted work ended, if any.</param>
-public sealed class LeaseLostException(Exception? innerException = null)
-    : Exception("The lease was lost: it expired or was revoked, and another client may hold the resource now.", innerException);
+public sealed class LeaseLostException : Exception
+{
+    /// <summary>Creates an exception that names no resource, for unit tests.</summary>
+    /// <param name="innerException">The exception with which the interrupted work ended, if any.</param>
+    public LeaseLostException(Exception? innerException = null)
+        : base(Describe(resource: null), innerException) { }
+
+    internal LeaseLostException(Lease lease, Exception? innerException = null)
+        : base(Describe(lease.Resource), innerException) { }
+
+    private static string Describe(string? resource)
+    {
+        string lease = resource is null ? "The lease" : $"The lease on {resource}";
+        return $"{lease} was lost: it expired or was revoked, and another client may hold the resource now.";
+    }
+}

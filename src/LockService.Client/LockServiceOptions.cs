@@ -30,7 +30,7 @@ public sealed record LockServiceOptions
 
     /// <summary>
     /// The base URLs of further instances, if there is no load balancer. The client sends all requests for one resource to the same
-    /// instance, and fails over to the others. Default: none.
+    /// instance, and fails over to the others. All URLs must belong to one installation. Default: none.
     /// </summary>
     public IReadOnlyList<Uri> OtherUrls { get; set; } = [];
 

@@ -85,13 +85,13 @@ public class QueueClient
     /// </typeparam>
     /// <param name="queue">The queue's name.</param>
     /// <param name="handler">
-    /// Processes one message, whose lease is extended meanwhile. Its token is cancelled when that lease is lost, when
-    /// <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed, or when the client is disposed. The message is then not acknowledged,
-    /// even if the handler returns normally.
+    /// Processes one message, whose lease is extended meanwhile. Its token is cancelled when that lease is lost, or when
+    /// <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed. The message is then not acknowledged, even if the handler returns normally.
     /// </param>
     /// <param name="options">The concurrency, the lease and the retry delay.</param>
     /// <param name="cancellationToken">
-    /// Stops dequeuing. The task completes normally once the running handlers have finished, at most 8 s after the shutdown timeout.
+    /// Stops dequeuing, as disposing the client does. The task completes normally once the running handlers have finished, at most
+    /// 8 s after the shutdown timeout.
     /// </param>
     /// <exception cref="LockServiceException">The service rejected the request, for example for lack of a permission.</exception>
     public virtual Task ConsumeAsync<T>(

@@ -45,10 +45,11 @@ public class RateLimitClient
     )
     {
         ArgumentNullException.ThrowIfNull(request);
-        Call call = Call.Post($"{ResourcePath.Of(Kind, name)}/take", request, TimeSpan.FromMilliseconds(request.WaitMs));
-        CallResult result = await Context()
-            .Calls.SendAsync(hasKey ? call : call with { Key = null }, cancellationToken)
-            .ConfigureAwait(false);
+        string path = $"{ResourcePath.Of(Kind, name)}/take";
+
+        // A queued call is serialized later, and the caller may reuse its request meanwhile.
+        CallResult result = await SendTakeAsync(Context().Calls, path, request with { }, hasKey, cancellationToken).ConfigureAwait(false);
+
         // The rate-limited problem has the same fields as the success response, with allowed set to false.
         return (
             result.SucceededUnless(RateLimitErrorCodes.RateLimited) ? result : result with { Problem = null }
@@ -95,6 +96,33 @@ public class RateLimitClient
                 page => new(page.Items, page.Next, page.Prefixes),
                 cancellationToken
             );
+
+    private static Task<CallResult> SendTakeAsync(
+        ServiceCaller calls,
+        string path,
+        TakeRateLimitRequest request,
+        bool hasKey,
+        CancellationToken cancellationToken
+    )
+    {
+        var wait = TimeSpan.FromMilliseconds(request.WaitMs);
+
+        // An invalid wait is sent as it is, for the service to reject.
+        if (request.WaitMs is <= 0 or > TakeRateLimitRequest.MaxWaitMs)
+        {
+            return SendAsync(wait, cancellationToken);
+        }
+
+        return calls.Waits.SendAsync(new WaitingCall(path, wait, () => CreateCall(TimeSpan.Zero), SendAsync), cancellationToken);
+
+        Task<CallResult> SendAsync(TimeSpan rest, CancellationToken stop) => calls.SendAsync(CreateCall(rest), stop);
+
+        Call CreateCall(TimeSpan rest)
+        {
+            Call call = Call.Post(path, request with { WaitMs = (long)Math.Ceiling(rest.TotalMilliseconds) }, rest);
+            return hasKey ? call : call with { Key = null };
+        }
+    }
 
     private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);
 }

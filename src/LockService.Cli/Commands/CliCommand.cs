@@ -50,8 +50,21 @@ internal sealed class CliCommand(string name, string description, params string[
                     (options.Url, options.OtherUrls) = (first, others);
                 }
 
-                await using var client = new LockServiceClient(options, new Output.ErrorOutput());
-                return await action(new CommandContext(parsed, client, options));
+                var warnings = new Output.ErrorOutput();
+                int? exitCode = null;
+                try
+                {
+                    await using var client = new LockServiceClient(options, warnings);
+                    exitCode = await action(new CommandContext(parsed, client, options));
+                    return exitCode.Value;
+                }
+                finally
+                {
+                    if (exitCode != ExitCodes.Lost && warnings.LossWarning is { } loss)
+                    {
+                        Output.ErrorOutput.Write(loss);
+                    }
+                }
             }
         );
         return this;

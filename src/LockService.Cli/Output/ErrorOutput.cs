@@ -1,5 +1,6 @@
 using System.Text;
 using LockService.Client;
+using LockService.Client.Leasing;
 using LockService.Contracts;
 using Microsoft.Extensions.Logging;
 
@@ -9,6 +10,9 @@ namespace LockService.Cli.Output;
 internal sealed class ErrorOutput : ILogger<LockServiceClient>
 {
     private string? _last;
+
+    /// <summary>The client's warning of a lost lease. It is held back, because a command that exits with 124 reports the loss itself.</summary>
+    internal string? LossWarning { get; private set; }
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -26,6 +30,12 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
         string text = $"{formatter(state, exception)} {exception?.Message}".TrimEnd();
         if (!IsEnabled(logLevel))
         {
+            return;
+        }
+
+        if (eventId.Name == LeaseService.LostEvent)
+        {
+            LossWarning = text;
             return;
         }
 

@@ -40,6 +40,12 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// </summary>
     internal TimeSpan Wait { get; init; }
 
+    /// <summary>Whether the request stands in for a waiting call, which decides the slots that it uses.</summary>
+    internal TryKind Try { get; init; }
+
+    /// <summary>The rest of the wait for which a try stands in. The try is retried for at least this long.</summary>
+    internal TimeSpan MinRetryTime { get; init; }
+
     /// <summary>An additional header, such as <c>If-Match</c>.</summary>
     internal (string Name, string Value)? Header { get; init; }
 
@@ -99,6 +105,18 @@ internal sealed record Call(HttpMethod Method, string Path)
 
         return request;
     }
+}
+
+/// <summary>A try is the request of a waiting call without its wait. See <see cref="WaitLimiter"/>.</summary>
+internal enum TryKind
+{
+    None,
+
+    /// <summary>Precedes the wait, because many waits are open.</summary>
+    First,
+
+    /// <summary>Follows a wait that ended in the client.</summary>
+    Last,
 }
 
 /// <summary>Builds URL paths from caller-supplied names.</summary>

@@ -8,22 +8,19 @@ namespace LockService.Client.Calls;
 /// up the process's file descriptors, and renewals would fail too. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Three kinds of calls have separate limits, so that none queues behind another: ordinary calls, calls that serve a lease, and calls that
-/// may wait. A call of the last kind gives up its turn at its first heartbeat, so any number of calls can be waiting at the service.
+/// Four kinds of calls have separate slots, so that none queues behind another: ordinary calls, calls that serve a lease, first tries and
+/// last tries. A call that waits at the service needs no slot; <see cref="WaitLimiter"/> bounds those.
 /// </remarks>
-internal sealed class CallQueue(TimeProvider clock)
+/// <param name="clock">The clock.</param>
+/// <param name="closed">Ends the queued calls, except those that serve a lease.</param>
+internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
 {
     private const int MaxCalls = 64;
 
-    /// <summary>Higher than <see cref="MaxCalls"/>, because the first heartbeat takes 3 s.</summary>
-    private const int MaxStartingWaits = 256;
-
-    /// <summary>A call may have no deadline, but a timer must have one.</summary>
-    private static readonly TimeSpan s_maxTimer = TimeSpan.FromHours(1);
-
-    private readonly ConcurrencyLimiter _ordinary = CreateLimiter(MaxCalls);
-    private readonly ConcurrencyLimiter _forLeases = CreateLimiter(MaxCalls);
-    private readonly ConcurrencyLimiter _waits = CreateLimiter(MaxStartingWaits);
+    private readonly ConcurrencyLimiter _ordinary = CreateLimiter();
+    private readonly ConcurrencyLimiter _forLeases = CreateLimiter();
+    private readonly ConcurrencyLimiter _firstTries = CreateLimiter();
+    private readonly ConcurrencyLimiter _lastTries = CreateLimiter();
     private long _respondedAt = long.MinValue;
     private volatile Problem? _lastFailure;
 
@@ -45,56 +42,86 @@ internal sealed class CallQueue(TimeProvider clock)
     internal void RecordFailure(Problem problem) => _lastFailure = problem;
 
     /// <summary>Waits for a call's turn.</summary>
-    /// <returns>Null if the service has not responded for the retry timeout, and the call's wait has elapsed.</returns>
+    /// <returns>Null if the service has not responded for the retry timeout.</returns>
     /// <exception cref="CancelledInQueueException">The token was cancelled.</exception>
     internal async Task<Turn?> EnterAsync(Call call, TimeSpan retryTimeout, CancellationToken cancellationToken)
     {
-        ConcurrencyLimiter limiter = call switch
+        CancelledInQueueException.ThrowIfCancelled(cancellationToken);
+        ConcurrencyLimiter? limiter = call switch
         {
             { ServesLease: true } => _forLeases,
-            { Wait.Ticks: > 0 } => _waits,
+            { Wait.Ticks: > 0 } or { Try: TryKind.First } => null,
+            { Try: TryKind.Last } => _lastTries,
             _ => _ordinary,
         };
+        if (limiter is null)
+        {
+            return new Turn(Slot: null, retryTimeout);
+        }
+
         if (limiter.AttemptAcquire() is { IsAcquired: true } free)
         {
-            return new Turn(free, call.Wait, retryTimeout);
+            return new Turn(free, retryTimeout);
         }
 
         long queuedAt = clock.GetTimestamp();
-        using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task<RateLimitLease> permit = limiter.AcquireAsync(1, leave.Token).AsTask();
-        while (!permit.IsCompleted && Durations.Max(RemainingWait(), RemainingRetryTime()) is { Ticks: > 0 } remaining)
-        {
-            Task timed = permit.WaitAsync(Durations.Min(remaining, s_maxTimer), clock, CancellationToken.None);
-            await timed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        // The permit can be granted just as the call leaves the queue, so its task decides.
-        leave.Cancel();
-        await ((Task)permit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (permit.IsCompletedSuccessfully)
-        {
-            return new Turn(await permit.ConfigureAwait(false), RemainingWait(), RemainingRetryTime());
-        }
-
-        return cancellationToken.IsCancellationRequested ? throw new CancelledInQueueException(cancellationToken) : null;
-
-        TimeSpan RemainingWait() => Durations.Max(call.Wait - clock.GetElapsedTime(queuedAt), TimeSpan.Zero);
-        TimeSpan RemainingRetryTime() => retryTimeout - clock.GetElapsedTime(Math.Max(queuedAt, Volatile.Read(ref _respondedAt)));
+        var deadline = new Deadline(clock, () => retryTimeout - clock.GetElapsedTime(Math.Max(queuedAt, Volatile.Read(ref _respondedAt))));
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            call.ServesLease ? CancellationToken.None : closed
+        );
+        RateLimitLease? slot = await AcquireAsync(limiter, deadline, stop.Token).ConfigureAwait(false);
+        return slot is null ? null : new Turn(slot, deadline.Remaining);
     }
 
-    private static ConcurrencyLimiter CreateLimiter(int limit) => new(new() { PermitLimit = limit, QueueLimit = int.MaxValue });
+    /// <summary>Waits for the slot of a first try. The caller takes it beforehand, because the try may have become needless by then.</summary>
+    /// <returns>Null if the deadline passes first.</returns>
+    /// <exception cref="CancelledInQueueException">The token was cancelled.</exception>
+    internal Task<RateLimitLease?> EnterFirstTryAsync(Deadline deadline, CancellationToken cancellationToken) =>
+        AcquireAsync(_firstTries, deadline, cancellationToken);
+
+    private static async Task<RateLimitLease?> AcquireAsync(
+        ConcurrencyLimiter limiter,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<RateLimitLease> slot = limiter.AcquireAsync(1, leave.Token).AsTask();
+        await deadline.WaitForAsync(slot, CancellationToken.None).ConfigureAwait(false);
+
+        // The slot can be granted just as the call leaves the queue, so its task decides.
+        leave.Cancel();
+        await ((Task)slot).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (slot.IsCompletedSuccessfully)
+        {
+            return await slot.ConfigureAwait(false);
+        }
+
+        CancelledInQueueException.ThrowIfCancelled(cancellationToken);
+        return null;
+    }
+
+    private static ConcurrencyLimiter CreateLimiter() => new(new() { PermitLimit = MaxCalls, QueueLimit = int.MaxValue });
 }
 
-/// <summary>A call's permission to run. Disposing it, which may be done more than once, lets the next call run.</summary>
-/// <param name="Permit">The limiter's permit.</param>
-/// <param name="Wait">The call's wait, less its time in the queue.</param>
+/// <summary>A call's permission to run. Disposing it lets the next call run.</summary>
+/// <param name="Slot">The limiter's permit; null if the call needs none.</param>
 /// <param name="RetryTimeout">The retry timeout, less the time for which the call was queued in the current outage.</param>
-internal sealed record Turn(RateLimitLease Permit, TimeSpan Wait, TimeSpan RetryTimeout) : IDisposable
+internal sealed record Turn(RateLimitLease? Slot, TimeSpan RetryTimeout) : IDisposable
 {
-    public void Dispose() => Permit.Dispose();
+    public void Dispose() => Slot?.Dispose();
 }
 
-/// <summary>A call was cancelled before it was sent, so there is nothing to withdraw.</summary>
+/// <summary>A call was cancelled while it had no request in flight, so there is nothing to withdraw.</summary>
 internal sealed class CancelledInQueueException(CancellationToken cancellationToken)
-    : TaskCanceledException("The call was cancelled while it was queued in the client. Nothing was sent.", null, cancellationToken);
+    : TaskCanceledException("The call was cancelled while it was queued in the client. Nothing was applied.", null, cancellationToken)
+{
+    internal static void ThrowIfCancelled(CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+        {
+            throw new CancelledInQueueException(cancellationToken);
+        }
+    }
+}

@@ -12,6 +12,9 @@ namespace LockService.Client.Calls;
 /// <param name="Headers">The response headers; null after a network failure.</param>
 internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, HttpResponseHeaders? Headers = null)
 {
+    /// <summary>Throttling has the same error code as a full store, but a shorter <c>Retry-After</c>.</summary>
+    private static readonly TimeSpan s_storeFullRetryAfter = TimeSpan.FromSeconds(5);
+
     internal string? ContentType { get; init; }
 
     /// <summary>Whether the failure may be specific to this instance, so that another instance is worth trying.</summary>
@@ -38,6 +41,11 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
 
     /// <summary>Whether a retry with the same idempotency key may succeed.</summary>
     internal bool IsTransient => Problem is not null && LockServiceException.IsTransientProblem(Problem);
+
+    /// <summary>The delay that the service asks for before a retry; zero for none.</summary>
+    internal TimeSpan RetryAfter => TimeSpan.FromMilliseconds(Problem?.RetryAfterMs ?? 0);
+
+    internal bool IsStoreFull => Problem?.Code == ErrorCodes.QuotaExceeded && RetryAfter >= s_storeFullRetryAfter;
 
     /// <summary>Parses the response body.</summary>
     /// <exception cref="LockServiceException">The request failed, or the body is malformed.</exception>

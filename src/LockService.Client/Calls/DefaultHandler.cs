@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
 namespace LockService.Client.Calls;
@@ -8,9 +7,6 @@ namespace LockService.Client.Calls;
 /// <summary>Creates the HTTP handler that the client uses unless <see cref="LockServiceOptions.Handler"/> is set.</summary>
 internal static class DefaultHandler
 {
-    /// <summary>How long an address may take to accept a connection, if the host has further addresses.</summary>
-    private static readonly TimeSpan s_addressTimeout = TimeSpan.FromSeconds(2);
-
     internal static HttpMessageHandler Create(LockServiceOptions options) =>
         options is { ClientCertificateFile: null, CaFile: null }
             ? CreatePool(CreateTlsOptions())
@@ -36,82 +32,13 @@ internal static class DefaultHandler
             UseCookies = false,
             AllowAutoRedirect = false,
             Proxy = new LoopbackBypassProxy(HttpClient.DefaultProxy),
-            ConnectCallback = (context, cancellationToken) => ConnectAsync(context.DnsEndPoint, generation, cancellationToken),
+            ConnectCallback = (context, cancellationToken) =>
+                TcpConnector.Default.ConnectAsync(context.DnsEndPoint, generation, cancellationToken),
             SslOptions = tls,
 
             // A response is abandoned only to end a wait. Draining it would keep the request in progress at the service for 2 s.
             MaxResponseDrainSize = 0,
         });
-
-    /// <summary>
-    /// Tries the addresses in turn. <see cref="Socket"/> does that too, but waits for minutes at an address that drops packets. Each
-    /// generation starts at another address, because a frozen instance still accepts connections.
-    /// </summary>
-    internal static async ValueTask<Stream> ConnectAsync(
-        IPAddress[] addresses,
-        int port,
-        long generation,
-        CancellationToken cancellationToken
-    )
-    {
-        for (int i = 0; i < addresses.Length; i++)
-        {
-            bool isLast = i == addresses.Length - 1;
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(isLast ? Timeout.InfiniteTimeSpan : s_addressTimeout);
-            try
-            {
-                return await ConnectAsync(new IPEndPoint(addresses[(generation + i) % addresses.Length], port), limit.Token)
-                    .ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is SocketException or OperationCanceledException && !isLast)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-        }
-
-        throw new SocketException((int)SocketError.HostNotFound);
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(DnsEndPoint host, long generation, CancellationToken cancellationToken)
-    {
-        IPAddress[] addresses = IPAddress.TryParse(host.Host, out IPAddress? literal)
-            ? [literal]
-            : await ResolveAsync(host.Host, cancellationToken).ConfigureAwait(false);
-        return await ConnectAsync(addresses, host.Port, generation, cancellationToken).ConfigureAwait(false);
-    }
-
-    private static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
-        }
-        catch (SocketException)
-        {
-            // Without a file descriptor, the resolver reports a misleading error. Opening a socket then throws the real one.
-            new Socket(SocketType.Stream, ProtocolType.Tcp).Dispose();
-            throw;
-        }
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(IPEndPoint address, CancellationToken cancellationToken)
-    {
-        Socket socket = address.Address.IsIPv4MappedToIPv6
-            ? new(SocketType.Stream, ProtocolType.Tcp)
-            : new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.NoDelay = true;
-            await socket.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 }
 
 /// <summary>

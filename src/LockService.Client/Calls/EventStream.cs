@@ -13,7 +13,7 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
 {
     private static readonly TimeSpan s_reconnectDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Streams typed events until cancelled.</summary>
+    /// <summary>Streams typed events until the caller cancels or the client is disposed.</summary>
     /// <exception cref="LockServiceException">The service rejected the request.</exception>
     internal async IAsyncEnumerable<ServiceEvent<TState, TChange>> WatchAsync<TState, TChange>(
         string path,
@@ -31,6 +31,31 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
     }
 
     internal async IAsyncEnumerable<SseItem<byte[]>> WatchAsync(string path, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var stop = new LinkedCancellation(cancellationToken, calls.WaitsEnded);
+        IAsyncEnumerator<SseItem<byte[]>> events = ReadAsync(path, stop.Token).GetAsyncEnumerator(stop.Token);
+        await using (events.ConfigureAwait(false))
+        {
+            while (await MoveNextAsync().ConfigureAwait(false))
+            {
+                yield return events.Current;
+            }
+        }
+
+        async Task<bool> MoveNextAsync()
+        {
+            try
+            {
+                return await events.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (OperationCanceledException e)
+            {
+                throw stop.Translate(e);
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<SseItem<byte[]>> ReadAsync(string path, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         string? last = null;
         while (true)

@@ -7,6 +7,8 @@ internal sealed class InactivityTimeout(CancellationToken cancellationToken) : I
 
     internal CancellationToken Token => _source.Token;
 
+    internal bool IsCancelledByCaller => cancellationToken.IsCancellationRequested;
+
     /// <summary>Starts the countdown again. Safe to call from any thread, even after disposal.</summary>
     internal void Restart(TimeSpan timeout)
     {

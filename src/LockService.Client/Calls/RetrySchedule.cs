@@ -38,6 +38,9 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
 
     private TimeSpan Deadline => Durations.Min(Durations.Max(wait, retryTimeout + _waitedAtService), _recordExpiry);
 
+    /// <summary>Lengthens a <c>Retry-After</c> by up to a quarter.</summary>
+    internal static TimeSpan AddJitter(TimeSpan retryAfter) => retryAfter * (1 + (Random.Shared.NextDouble() / 4));
+
     /// <summary>Records an attempt that may have been applied, and whose duplicate would do harm.</summary>
     /// <param name="attemptSentAt">When the attempt was sent.</param>
     internal void LimitToRecord(long attemptSentAt) =>
@@ -54,9 +57,9 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
         // Jitter keeps clients that failed together from retrying together.
         double jitter = Random.Shared.NextDouble();
         TimeSpan delay = _backoff * ((1 + jitter) / 2);
-        if (failed.Problem!.RetryAfterMs is { } retryAfterMs && !hasUntriedInstance)
+        if (!hasUntriedInstance)
         {
-            delay = Durations.Max(delay, TimeSpan.FromMilliseconds(retryAfterMs) * (1 + (jitter / 4)));
+            delay = Durations.Max(delay, AddJitter(failed.RetryAfter));
         }
 
         _backoff = Durations.Min(2 * _backoff, s_maxBackoff);

@@ -31,15 +31,14 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>A wait beyond <see cref="Call.MaxWait"/> is resent after this time, before it would lose its queue position.</summary>
     private static readonly TimeSpan s_resendAfter = TimeSpan.FromMinutes(9);
 
-    /// <summary>Stands for an unlimited time, and does not overflow in sums.</summary>
-    private static readonly TimeSpan s_forever = TimeSpan.MaxValue / 4;
-
     private readonly HttpMessageHandler? _ownHandler;
     private readonly HttpClient _http;
 
     /// <summary>Ends all calls except those that serve a lease.</summary>
     private readonly CancellationTokenSource _disposed = new();
+    private readonly CancellationTokenSource _waitsEnded = new();
     private readonly CallQueue _queue;
+    private readonly InstanceProbes _probes;
     private readonly Instances _instances;
     private readonly TimeSpan _retryTimeout;
     private readonly TimeProvider _clock;
@@ -55,8 +54,15 @@ internal sealed partial class ServiceCaller : IDisposable
             Timeout = Timeout.InfiniteTimeSpan,
         };
         _instances = new Instances(options.AllUrls, clock);
-        _queue = new CallQueue(clock);
+        _queue = new CallQueue(clock, WaitsEnded);
+        _probes = new InstanceProbes(_http, _instances, clock, WaitsEnded);
+        Waits = new WaitLimiter(this, _queue, clock);
     }
+
+    internal WaitLimiter Waits { get; }
+
+    /// <summary>Cancelled by <see cref="EndWaitsAsync"/> and by disposal.</summary>
+    internal CancellationToken WaitsEnded => _waitsEnded.Token;
 
     /// <summary>Sends a request and retries transient failures until the deadline of its <see cref="RetrySchedule"/>.</summary>
     /// <exception cref="OperationCanceledException">The caller cancelled. The request may have been applied.</exception>
@@ -68,7 +74,7 @@ internal sealed partial class ServiceCaller : IDisposable
     /// request must be harmless to apply twice.
     /// </summary>
     internal Task<CallResult> SendUntilCancelledAsync(Call call, CancellationToken cancellationToken) =>
-        SendAsync(call with { IsDuplicateHarmless = true }, s_forever, cancellationToken);
+        SendAsync(call with { IsDuplicateHarmless = true }, Durations.Forever, cancellationToken);
 
     /// <summary>
     /// Waits at the service for any length of time. Transient failures are retried until the wait has elapsed, so the request must be
@@ -85,7 +91,7 @@ internal sealed partial class ServiceCaller : IDisposable
         CancellationToken cancellationToken
     )
     {
-        wait = wait == Timeout.InfiniteTimeSpan ? s_forever : Durations.Min(wait, s_forever);
+        wait = Durations.ToFinite(wait);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         long start = _clock.GetTimestamp();
         TimeSpan remaining = wait;
@@ -131,7 +137,7 @@ internal sealed partial class ServiceCaller : IDisposable
         _instances.SetDeadline(target, dueAt);
         try
         {
-            return (await SendAttemptAsync(call, target, turn: null, MaxSilence, cancellationToken).ConfigureAwait(false))!;
+            return (await SendAttemptAsync(call, target, mayShareConnection: false, MaxSilence, cancellationToken).ConfigureAwait(false))!;
         }
         finally
         {
@@ -214,7 +220,7 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             using var timeout = new InactivityTimeout(cancellationToken);
             timeout.Restart(MaxSilence);
-            HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
+            HttpResponseMessage response = await OpenAsync(request, target, timeout).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
                 return (response, target);
@@ -245,7 +251,7 @@ internal sealed partial class ServiceCaller : IDisposable
 
         if (!failed.IsInstanceUnavailable || _instances.Count == 1)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(failed.Problem!.RetryAfterMs ?? 0), _clock, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(failed.RetryAfter, _clock, cancellationToken).ConfigureAwait(false);
         }
 
         return null;
@@ -263,9 +269,13 @@ internal sealed partial class ServiceCaller : IDisposable
     )
         where TItem : class => new(delimiter => ReadPagesAsync(path, prefix, delimiter, split, cancellationToken));
 
+    /// <summary>Ends the waits, the queued calls, the streams and the probes. Work that is stopping can still make other calls.</summary>
+    internal Task EndWaitsAsync() => _waitsEnded.CancelAsync();
+
     /// <summary>Fails all calls and closes the connections. Leases can still be renewed and released, for work that is still running.</summary>
     public void Dispose()
     {
+        _waitsEnded.Cancel();
         _disposed.Cancel();
         _ownHandler?.Dispose();
     }
@@ -273,6 +283,9 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>Whether an exception means that no response arrived. A connection reset during connect throws a bare SocketException.</summary>
     internal static bool IsNetworkFailure(Exception e) =>
         e is HttpRequestException or IOException or SocketException or OperationCanceledException;
+
+    /// <summary>Whether a failure is in this process, and so is no evidence against the instance.</summary>
+    internal static bool IsLocalFailure(Exception e) => e is TokenUnavailableException || IsOutOfFiles(e);
 
     /// <summary>Requests the largest page size, unless the path has a query of its own.</summary>
     private async IAsyncEnumerable<ListPage<TItem>> ReadPagesAsync<TPage, TItem>(
@@ -296,7 +309,12 @@ internal sealed partial class ServiceCaller : IDisposable
 
     private async Task<CallResult> SendAsync(Call call, TimeSpan retryTimeout, CancellationToken cancellationToken)
     {
-        CancellationToken disposed = call.ServesLease ? CancellationToken.None : _disposed.Token;
+        CancellationToken disposed = call switch
+        {
+            { ServesLease: true } => CancellationToken.None,
+            { Wait.Ticks: > 0 } => WaitsEnded,
+            _ => _disposed.Token,
+        };
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(LockServiceClient));
         using var stop = new LinkedCancellation(cancellationToken, disposed);
         try
@@ -314,18 +332,18 @@ internal sealed partial class ServiceCaller : IDisposable
 
     private async Task<CallResult> SendWithRetriesAsync(Call call, Turn turn, TimeSpan retryTimeout, CancellationToken cancellationToken)
     {
-        var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), turn.Wait, turn.RetryTimeout);
+        var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), call.Wait, Durations.Max(turn.RetryTimeout, call.MinRetryTime));
         bool mayHaveBeenApplied = false;
         int instanceFailures = 0;
         CallResult? reported = null;
-        for (TimeSpan wait = turn.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
+        for (TimeSpan wait = call.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
         {
             TimeSpan maxSilence = Durations.Min(MaxSilence, wait + Durations.Max(schedule.Remaining, s_minSilence));
             CallResult? result;
             try
             {
                 Target target = _instances.Select(call.Route ?? call.Path);
-                result = await SendAttemptAsync(call with { Wait = wait }, target, turn, maxSilence, cancellationToken)
+                result = await SendAttemptAsync(call with { Wait = wait }, target, mayShareConnection: true, maxSilence, cancellationToken)
                     .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reported is not null)
@@ -348,6 +366,14 @@ internal sealed partial class ServiceCaller : IDisposable
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
             bool wasCutShort = result.HasTimedOut && maxSilence < MaxSilence;
             reported = wasCutShort || (result.IsOutOfFiles && mayHaveBeenApplied) ? reported ?? result : result;
+
+            // A store stays full for long, and the retries would keep a slot from the calls that still work.
+            bool mustOutlastFullStore = call.EndsLease || mayHaveBeenApplied || retryTimeout == Durations.Forever;
+            if (result.IsStoreFull && !mustOutlastFullStore && result.RetryAfter >= schedule.RemainingWait)
+            {
+                break;
+            }
+
             instanceFailures += result.IsInstanceUnavailable ? 1 : 0;
             bool hasUntriedInstance = result.IsInstanceUnavailable && instanceFailures % _instances.Count != 0;
             if (!result.IsTransient || schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
@@ -370,7 +396,8 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>Interprets the last result of a call that has an attempt with an unknown outcome.</summary>
     private static CallResult AfterUnknownOutcome(Call call, CallResult last)
     {
-        if (call.EndsLease && last.Problem?.Code == ErrorCodes.LeaseLost)
+        // If the earlier attempt ended the lease, the retry gets a 410, or a body that lists the lease as lost.
+        if (call.EndsLease && last.Problem is null or { Code: ErrorCodes.LeaseLost })
         {
             return last with { Problem = null, Body = [] };
         }
@@ -383,14 +410,14 @@ internal sealed partial class ServiceCaller : IDisposable
 
     /// <param name="call">The request.</param>
     /// <param name="target">The instance, against which a failure counts.</param>
-    /// <param name="turn">The call's turn; null for a request that must not queue, not even for a shared HTTP/2 connection.</param>
+    /// <param name="mayShareConnection">False for a request that must not queue, not even for a shared HTTP/2 connection.</param>
     /// <param name="maxSilence">How long the attempt may be inactive before its response begins.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>Null if the request is still waiting and must be resent now (<see cref="s_resendAfter"/>).</returns>
     private async Task<CallResult?> SendAttemptAsync(
         Call call,
         Target target,
-        Turn? turn,
+        bool mayShareConnection,
         TimeSpan maxSilence,
         CancellationToken cancellationToken
     )
@@ -403,13 +430,12 @@ internal sealed partial class ServiceCaller : IDisposable
         try
         {
             using HttpRequestMessage request = call.ToRequest(target.Instance, OnSending);
-            request.Options.Set(ConnectionPool.MayShareConnection, turn is not null && call.Body is { Length: <= MaxSharedBodyBytes });
-            using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
+            request.Options.Set(ConnectionPool.MayShareConnection, mayShareConnection && call.Body is { Length: <= MaxSharedBodyBytes });
+            using HttpResponseMessage response = await OpenAsync(request, target, timeout).ConfigureAwait(false);
             hasStartedSending = true;
             if (call.Wait > TimeSpan.Zero && HeartbeatResponse.Matches(response))
             {
                 _queue.RecordResponse();
-                turn?.Dispose();
             }
 
             Stream stream = await response.Content.ReadAsStreamAsync(timeout.Token).ConfigureAwait(false);
@@ -438,9 +464,8 @@ internal sealed partial class ServiceCaller : IDisposable
                 HasTimedOut = e is OperationCanceledException,
                 IsOutOfFiles = IsOutOfFiles(e),
             };
-            if (e is TokenUnavailableException || result.IsOutOfFiles)
+            if (IsLocalFailure(e))
             {
-                // The failure is in this process, and is no evidence against the instance.
                 _queue.RecordFailure(result.Problem!);
                 return result;
             }
@@ -473,7 +498,7 @@ internal sealed partial class ServiceCaller : IDisposable
         try
         {
             using HttpRequestMessage request = Call.Get("/readyz?authenticate=true").ToRequest(target.Instance, onSending: () => { });
-            using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await OpenAsync(request, target, timeout).ConfigureAwait(false);
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
 
             // Parsing rejects a 200 from something else, such as a proxy's login page.
@@ -491,10 +516,19 @@ internal sealed partial class ServiceCaller : IDisposable
         }
     }
 
-    private Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request, Target target, CancellationToken cancellationToken)
+    /// <summary>Sends a request, and waits until its response begins. If the caller cancels before that, the instance gets a probe.</summary>
+    private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request, Target target, InactivityTimeout timeout)
     {
         request.Options.Set(ConnectionPool.Generation, target.Generation);
-        return _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        try
+        {
+            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception) when (timeout.IsCancelledByCaller)
+        {
+            _probes.Start(target);
+            throw;
+        }
     }
 
     /// <summary>Whether a failure can occur while connecting: DNS, TCP, a proxy tunnel, the TLS handshake, or a timeout in any of them.</summary>
@@ -528,16 +562,16 @@ internal sealed partial class ServiceCaller : IDisposable
 
     private static string DescribeRetries(Call call, TimeSpan retryTimeout)
     {
-        if (retryTimeout == s_forever)
+        if (retryTimeout == Durations.Forever)
         {
             return "until cancelled";
         }
 
-        return call.Wait >= retryTimeout ? "until the wait ends" : $"for {retryTimeout.TotalSeconds:0} s";
+        return Durations.Max(call.Wait, call.MinRetryTime) >= retryTimeout ? "until the wait ends" : $"for {retryTimeout.TotalSeconds:0} s";
     }
 
     /// <summary>Logs at most one warning every 30 s, however many calls are retrying.</summary>
-    private void WarnOfRetry(Problem problem, string howLong)
+    internal void WarnOfRetry(Problem problem, string howLong)
     {
         long last = Volatile.Read(ref _warnedAt);
         bool isDue = last == 0 || _clock.GetElapsedTime(last) >= s_warningInterval;

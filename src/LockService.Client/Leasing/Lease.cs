@@ -26,6 +26,9 @@ internal sealed class Lease : IDisposable
     /// <summary>What telemetry knows about the lease; null before it is handed to the application, and after it has ended.</summary>
     private (string Kind, long Since)? _hold;
 
+    /// <summary>Null before the lease is handed to the application, and once its loss has been logged.</summary>
+    private Action? _logLoss;
+
     /// <summary>Starts tracking a lease.</summary>
     /// <param name="id">The lease id.</param>
     /// <param name="countedFrom">The timestamp at which the request was sent.</param>
@@ -43,6 +46,9 @@ internal sealed class Lease : IDisposable
 
     /// <summary>The path of the request that acquired the lease. Its release goes to the same instance.</summary>
     internal string? Route { get; init; }
+
+    /// <summary>The kind and the name of the leased resource, such as <c>locks/report</c>; null for a test double.</summary>
+    internal string? Resource => Route is null ? null : Routing.ResourceOf(Route);
 
     /// <summary>Cancelled an instant after the watchdog or a read of <see cref="IsHeld"/> finds that the lease is lost.</summary>
     internal CancellationToken Lost => _isLost && !_lost.IsCancellationRequested ? new CancellationToken(canceled: true) : _lost.Token;
@@ -81,11 +87,27 @@ internal sealed class Lease : IDisposable
 
     /// <summary>Starts measuring the hold time.</summary>
     /// <param name="kind">The value of <see cref="ClientTelemetry.KindTag"/>.</param>
-    internal void BeginHold(string kind)
+    /// <param name="logLoss">Called at most once, under a lock and possibly on the watchdog's thread, so it must not block.</param>
+    internal void BeginHold(string kind, Action logLoss)
     {
         lock (_gate)
         {
             _hold = (kind, _clock.GetTimestamp());
+            _logLoss = logLoss;
+            if (_isLost)
+            {
+                LogLossOnce();
+            }
+        }
+    }
+
+    /// <summary>Logs that the lease was lost, unless that has been logged. A release or an ack can be the first to find the loss.</summary>
+    internal void LogLossOnce()
+    {
+        lock (_gate)
+        {
+            _logLoss?.Invoke();
+            _logLoss = null;
         }
     }
 
@@ -174,9 +196,13 @@ internal sealed class Lease : IDisposable
             _isLost = true;
             LeaseWatchdog.Cancel(this);
             LossReported = LossNotifier.CancelAsync(_lost);
+            if (!_isDisposed)
+            {
+                LogLossOnce();
+            }
         }
 
-        EndHold(isLost: true);
+        EndHold();
     }
 
     /// <summary>
@@ -221,7 +247,7 @@ internal sealed class Lease : IDisposable
         }
 
         _ = _disposed.CancelAsync();
-        EndHold(isLost: false);
+        EndHold();
     }
 
     private void EndIfRejected()
@@ -237,12 +263,14 @@ internal sealed class Lease : IDisposable
         End();
     }
 
-    private void EndHold(bool isLost)
+    private void EndHold()
     {
         (string Kind, long Since)? hold;
+        bool isLost;
         lock (_gate)
         {
             (hold, _hold) = (_hold, null);
+            isLost = _isLost;
         }
 
         if (hold is var (kind, since))

@@ -14,6 +14,9 @@ namespace LockService.Client.Leasing;
 /// <summary>Acquires, renews and releases leases of every kind.</summary>
 internal sealed partial class LeaseService : IAsyncDisposable
 {
+    /// <summary>The name of the log event for the loss of a lease other than a message's.</summary>
+    internal const string LostEvent = "LeaseLost";
+
     /// <summary>How long disposal waits for work that it has asked to stop.</summary>
     internal static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(5);
 
@@ -40,24 +43,35 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Renewals _renewals;
     private readonly RevokedLeases _revoked;
+    private readonly CancellationTokenSource _stopConsumers = new();
     private readonly CancellationTokenSource _disposing = new();
+
+    /// <summary>Runs <see cref="StopWorkAsync"/> once, so that concurrent disposals cannot reorder its steps.</summary>
+    private readonly Lazy<Task> _stopWork;
 
     internal LeaseService(ServiceCaller calls, EventStream events, TimeSpan retryTimeout, TimeProvider clock, ILogger logger)
     {
         (Calls, _retryTimeout, _clock, _logger) = (calls, retryTimeout, clock, logger);
         _renewals = new Renewals(RenewAsync, RenewLeasesRequest.MaxLeases, clock, logger);
         _revoked = new RevokedLeases(events, _renewals, clock);
+        _stopWork = new Lazy<Task>(StopWorkAsync);
     }
 
     internal ServiceCaller Calls { get; }
 
     /// <summary>Cancelled when the client's disposal begins.</summary>
-    internal CancellationToken Disposing => _disposing.Token;
+    internal CancellationToken StopConsumers => _stopConsumers.Token;
 
-    /// <summary>The application's work: undisposed handles, functions that run under a lease, and consumers.</summary>
+    /// <summary>The running consumers. Each limits the time that it takes to stop.</summary>
+    internal WaitGroup Consumers { get; } = new();
+
+    /// <summary>The running message handlers, so that disposal can recognize one as its caller.</summary>
+    internal WaitGroup Handlers { get; } = new();
+
+    /// <summary>The application's other work: undisposed handles, and functions that run under a lease.</summary>
     internal WaitGroup Work { get; } = new();
 
-    /// <summary>The requests that disposal lets finish: releases, acks and nacks, and acquires until they are withdrawn.</summary>
+    /// <summary>What disposal lets finish: releases, acks, nacks, warnings of lost leases, and acquires until they are withdrawn.</summary>
     internal WaitGroup Cleanup { get; } = new();
 
     /// <summary>The messages whose handlers are running, by lease id.</summary>
@@ -84,8 +98,8 @@ internal sealed partial class LeaseService : IAsyncDisposable
         options.ThrowIfInvalid();
         cancellationToken.ThrowIfCancellationRequested();
         using IDisposable acquiring = Cleanup.Add();
-        ObjectDisposedException.ThrowIf(Disposing.IsCancellationRequested, typeof(LockServiceClient));
-        using var stop = new LinkedCancellation(cancellationToken, Disposing);
+        ObjectDisposedException.ThrowIf(_disposing.IsCancellationRequested, typeof(LockServiceClient));
+        using var stop = new LinkedCancellation(cancellationToken, _disposing.Token);
         using Activity? span = ClientTelemetry.Start("acquire", path, ActivityKind.Internal);
         string kind = ClientTelemetry.KindOf(path);
         string outcome = "error";
@@ -98,7 +112,8 @@ internal sealed partial class LeaseService : IAsyncDisposable
             // A client that only reads a cached value gets a placeholder without an id.
             if (granted is { Lease.Id.Length: > 0 })
             {
-                granted.Lease.BeginHold(kind);
+                Lease lease = granted.Lease;
+                BeginHold(lease, () => Log.Lost(_logger, lease.Resource));
             }
 
             return granted;
@@ -143,13 +158,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
             CallResult result;
             try
             {
-                result = await Calls
-                    .WaitAsync(wait, CreateCall, failed => s_timeoutCodes.Contains(failed.Problem?.Code), cancellationToken)
-                    .ConfigureAwait(false);
+                result = await SendAsync().ConfigureAwait(false);
             }
             catch (OperationCanceledException e) when (lastCall is not null && e is not CancelledInQueueException)
             {
-                ReleaseInBackground(() => WithdrawAsync(lastCall, terms));
+                StartCleanup(() => WithdrawAsync(lastCall, terms));
                 throw;
             }
 
@@ -179,7 +192,40 @@ internal sealed partial class LeaseService : IAsyncDisposable
             wait = isUnlimited ? wait : Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
         }
 
-        Call CreateCall(TimeSpan part) => lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part);
+        Task<CallResult> SendAsync()
+        {
+            // A candidate must be at the service when the leader fails, and a join never waits there.
+            if (wait == TimeSpan.Zero || options is CampaignOptions or MemberOptions)
+            {
+                return WaitAtServiceAsync(wait, cancellationToken);
+            }
+
+            return Calls.Waits.SendAsync(
+                new WaitingCall(path, wait, () => CreateCall(TimeSpan.Zero), WaitAtServiceAsync),
+                cancellationToken
+            );
+        }
+
+        Task<CallResult> WaitAtServiceAsync(TimeSpan rest, CancellationToken stop) =>
+            Calls.WaitAsync(rest, CreateCall, failed => s_timeoutCodes.Contains(failed.Problem?.Code), stop);
+
+        Call CreateCall(TimeSpan part)
+        {
+            lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part) with { IsDuplicateHarmless = true };
+            return lastCall;
+        }
+    }
+
+    /// <summary>Records that the application gets a lease. A loss is logged in the background, because a logger may block.</summary>
+    internal void BeginHold(Lease lease, Action logLoss)
+    {
+        lease.BeginHold(ClientTelemetry.KindOf(lease.Route!), () => StartCleanup(LogAsync));
+
+        Task LogAsync()
+        {
+            logLoss();
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>Renews a lease until it is lost or released.</summary>
@@ -187,7 +233,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     {
         _renewals.Add(lease, ttl, holder);
         _revoked.Listen();
-        if (Disposing.IsCancellationRequested)
+        if (_disposing.IsCancellationRequested)
         {
             // The grant raced with the disposal, which may not have seen this lease.
             lease.GiveUp();
@@ -217,7 +263,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
         try
         {
             CallResult result = await Calls.SendAsync(call, limit.Token).ConfigureAwait(false);
-            _ = result.SucceededUnless(ErrorCodes.LeaseLost);
+            if (WasAlreadyGone(result))
+            {
+                lease.LogLossOnce();
+            }
         }
         catch (Exception e) when (e is LockServiceException or OperationCanceledException or ObjectDisposedException)
         {
@@ -229,7 +278,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// Releases a lease in the background, and cancels its <c>Lost</c> token, for code that kept the token but not the handle.
     /// </summary>
     internal void Abandon(Lease lease) =>
-        ReleaseInBackground(async () =>
+        StartCleanup(async () =>
         {
             _renewals.Remove(lease);
             lease.GiveUp();
@@ -246,13 +295,21 @@ internal sealed partial class LeaseService : IAsyncDisposable
         lease.Dispose();
     }
 
-    /// <summary>Asks all work to stop, and waits briefly for the work and its releases. Only the end of the work releases a lease.</summary>
+    /// <summary>
+    /// Stops the consumers and waits for them. Then asks all other work to stop, and waits briefly for that work and its releases. Only the
+    /// end of the work releases a lease.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
-        Task cancelled = _disposing.CancelAsync();
-        _revoked.Dispose();
-        Array.ForEach(_renewals.ToArray(), lease => lease.GiveUp());
-        if (!Work.IncludesCaller)
+        _ = _stopConsumers.CancelAsync();
+        bool isCalledByHandler = Handlers.IncludesCaller;
+        if (!isCalledByHandler)
+        {
+            await Consumers.WhenIdle().ConfigureAwait(false);
+        }
+
+        Task cancelled = _stopWork.Value;
+        if (!isCalledByHandler && !Work.IncludesCaller)
         {
             Task stopped = Work.WhenIdle();
             await stopped.WaitAsync(MaxStopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -265,6 +322,32 @@ internal sealed partial class LeaseService : IAsyncDisposable
         await Task.WhenAll(cancelled, Cleanup.WhenIdle())
             .WaitAsync(s_maxCleanupTime)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task StopWorkAsync()
+    {
+        Task acquiresCancelled = _disposing.CancelAsync();
+        _revoked.Dispose();
+        foreach (Lease lease in _renewals.ToArray())
+        {
+            lease.GiveUp();
+        }
+
+        // An acquire is withdrawn only if its own token ends it, so the other waits end afterwards.
+        await acquiresCancelled.ConfigureAwait(false);
+        await Calls.EndWaitsAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The result has no body after an attempt with an unknown outcome, which may itself have ended the lease.</summary>
+    /// <exception cref="LockServiceException">The release failed.</exception>
+    private static bool WasAlreadyGone(CallResult release)
+    {
+        if (!release.SucceededUnless(ErrorCodes.LeaseLost))
+        {
+            return true;
+        }
+
+        return release.Body.Length > 0 && release.Read<ReleaseLeasesReply>() is { Lost.Count: > 0 };
     }
 
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, long resendAt, CancellationToken cancellationToken)
@@ -308,14 +391,14 @@ internal sealed partial class LeaseService : IAsyncDisposable
         return new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
     }
 
-    private void ReleaseInBackground(Func<Task> release)
+    private void StartCleanup(Func<Task> cleanUp)
     {
-        IDisposable releasing = Cleanup.Add();
-        _ = Task.Run(async () =>
+        IDisposable running = Cleanup.Add();
+        _ = Background.Run(async () =>
         {
-            using (releasing)
+            using (running)
             {
-                await release().ConfigureAwait(false);
+                await cleanUp().ConfigureAwait(false);
             }
         });
     }
@@ -335,10 +418,18 @@ internal sealed partial class LeaseService : IAsyncDisposable
         [LoggerMessage(
             3,
             LogLevel.Warning,
-            "The client was disposed while a handle or a message was still in use. Its lease is released when that work ends, or expires if "
+            "The client was disposed while a handle was still in use. Its lease is released when that work ends, or expires if "
                 + "the process exits first."
         )]
         internal static partial void StillWorking(ILogger logger);
+
+        [LoggerMessage(
+            4,
+            LogLevel.Warning,
+            "Lost the lease on {Resource}: it was revoked, or could not be renewed in time.",
+            EventName = LostEvent
+        )]
+        internal static partial void Lost(ILogger logger, string? resource);
     }
 }
 

@@ -13,7 +13,7 @@ namespace LockService.Client.Leasing;
 /// </param>
 /// <param name="maxBatchSize">The maximum number of leases per request.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="logger">Receives failed renewals and lost leases.</param>
+/// <param name="logger">Receives failed renewals and abandoned leases.</param>
 internal sealed partial class Renewals(
     Func<string[], long, CancellationToken, Task<IReadOnlyDictionary<string, TimeSpan?>>> renew,
     int maxBatchSize,
@@ -36,12 +36,7 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            _timer ??= clock.CreateTimer(
-                static renewals => ((Renewals)renewals!).OnTimer(),
-                this,
-                Timeout.InfiniteTimeSpan,
-                Timeout.InfiniteTimeSpan
-            );
+            _timer ??= Background.CreateTimer(clock, OnTimer);
             var entry = new Entry(lease, ttl, new WeakReference(holder))
             {
                 DueIn = lease.Remaining - (ttl * 2 / 3),
@@ -124,11 +119,10 @@ internal sealed partial class Renewals(
     {
         Entry[] batch = [];
         long now = clock.GetTimestamp();
-        int lost;
         int abandoned;
         lock (_gate)
         {
-            lost = RemoveAll(entry => !entry.Lease.NeedsRenewal);
+            RemoveAll(entry => !entry.Lease.NeedsRenewal);
             abandoned = RemoveAll(entry => !entry.Holder.IsAlive);
             if (_held.Values.Any(entry => TimeUntilDue(entry) <= TimeSpan.Zero))
             {
@@ -141,11 +135,6 @@ internal sealed partial class Renewals(
             }
 
             SetTimer();
-        }
-
-        if (lost > 0)
-        {
-            Log.Lost(logger, lost);
         }
 
         if (abandoned > 0)
@@ -240,9 +229,6 @@ internal sealed partial class Renewals(
     {
         [LoggerMessage(1, LogLevel.Warning, "{Count} lease(s) could not be renewed yet: {Reason}")]
         internal static partial void Failed(ILogger logger, int count, string reason);
-
-        [LoggerMessage(2, LogLevel.Warning, "{Count} lease(s) were lost: they were revoked, or could not be renewed in time.")]
-        internal static partial void Lost(ILogger logger, int count);
 
         [LoggerMessage(
             3,

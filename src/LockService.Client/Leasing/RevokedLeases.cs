@@ -29,7 +29,7 @@ internal sealed class RevokedLeases(EventStream events, Renewals renewals, TimeP
     {
         if (Volatile.Read(ref _isListening) == 0 && Interlocked.Exchange(ref _isListening, 1) == 0)
         {
-            _ = ListenAsync();
+            _ = Background.Run(ListenAsync);
         }
     }
 

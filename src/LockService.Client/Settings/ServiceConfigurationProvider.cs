@@ -35,7 +35,7 @@ internal sealed class ServiceConfigurationProvider(
     public override void Load()
     {
         Task.Run(StartAsync).GetAwaiter().GetResult();
-        _watching ??= Task.Run(WatchAsync);
+        _watching ??= Background.Run(WatchAsync);
     }
 
     public void Dispose()

@@ -56,7 +56,7 @@ internal sealed class PartitionWorker(
 
         if (!cancellationToken.IsCancellationRequested)
         {
-            throw new LeaseLostException();
+            throw new LeaseLostException(lease);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class PartitionWorker(
         if (!result.SucceededUnless(ErrorCodes.LeaseLost))
         {
             lease.End();
-            throw new LeaseLostException();
+            throw new LeaseLostException(lease);
         }
 
         return result.Read<AssignmentReply>();

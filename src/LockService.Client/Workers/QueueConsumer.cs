@@ -13,7 +13,7 @@ namespace LockService.Client.Workers;
 /// <list type="number">
 /// <item>It stops dequeuing, and releases the messages that it has not started. Handlers that finish within
 /// <see cref="ConsumerOptions.ShutdownTimeout"/> are acknowledged.</item>
-/// <item>It cancels the other handlers, and returns each message when its handler has ended. The client's disposal starts here.</item>
+/// <item>It cancels the other handlers, and returns each message when its handler has ended.</item>
 /// <item>It stops waiting. A handler that is still running keeps its message, so that no other consumer works beside it.</item>
 /// </list>
 /// </remarks>
@@ -33,6 +33,9 @@ internal sealed partial class QueueConsumer(
     /// <summary>How long a stopping consumer waits for acks and nacks after its cancelled handlers have had their time.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a stopping consumer retries one ack or nack: enough for one failover, but not for an outage.</summary>
+    private static readonly TimeSpan s_maxRetryTimeWhenStopping = TimeSpan.FromSeconds(10);
+
     private static readonly Failure s_lost = new("The consumer lost the message's lease before its handler finished.");
     private static readonly Failure s_stopped = new("The consumer was stopped before its handler finished.", TimeSpan.Zero);
     private static readonly Failure s_unstarted = new("The consumer did not start its handler.", null, NackOutcome.Released);
@@ -40,14 +43,13 @@ internal sealed partial class QueueConsumer(
     /// <summary>How long a cancelled handler may take, so that its message is returned before the consumer stops.</summary>
     internal static TimeSpan CancellationTime { get; } = TimeSpan.FromSeconds(3);
 
-    /// <param name="stop">Starts the shutdown at step 1.</param>
+    /// <param name="stop">Starts the shutdown, as the client's disposal does.</param>
     internal async Task RunAsync(CancellationToken stop)
     {
-        using IDisposable consuming = leases.Work.Enter();
-        CancellationToken stopNow = leases.Disposing;
-        ObjectDisposedException.ThrowIf(stopNow.IsCancellationRequested, typeof(LockServiceClient));
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop, stopNow);
-        using var cancelHandlers = CancellationTokenSource.CreateLinkedTokenSource(stopNow);
+        using IDisposable consuming = leases.Consumers.Add();
+        ObjectDisposedException.ThrowIf(leases.StopConsumers.IsCancellationRequested, typeof(LockServiceClient));
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop, leases.StopConsumers);
+        using var cancelHandlers = new CancellationTokenSource();
         using var giveUp = new CancellationTokenSource();
         using CancellationTokenRegistration first = stopping.Token.Register(() => cancelHandlers.CancelAfter(options.ShutdownTimeout));
         using CancellationTokenRegistration second = cancelHandlers.Token.Register(() =>
@@ -60,7 +62,7 @@ internal sealed partial class QueueConsumer(
         var renewals = new Renewals(ExtendAsync, AckRequest.MaxLeases, clock, logger);
         try
         {
-            while (true)
+            while (!leases.StopConsumers.IsCancellationRequested)
             {
                 await slots.WaitAsync(cancellationToken).ConfigureAwait(false);
                 int reserved = 1;
@@ -78,7 +80,7 @@ internal sealed partial class QueueConsumer(
                     )
                     {
                         reserved--;
-                        lease.BeginHold(ClientTelemetry.KindOf(path));
+                        leases.BeginHold(lease, () => Log.Lost(logger, message.MessageId, lease.Resource));
                         renewals.Add(lease, options.Lease, this);
                         _ = ProcessAsync(message, lease, renewals, slots, cancellationToken, cancelHandlers.Token);
                     }
@@ -153,7 +155,12 @@ internal sealed partial class QueueConsumer(
             messages = [.. messages.Where(message => extended.ContainsKey(message.LeaseId))];
         }
 
-        return [.. messages.Select(message => (message, new Lease(message.LeaseId, countedFrom, options.Lease, options.Lease / 5, clock)))];
+        return
+        [
+            .. messages.Select(message =>
+                (message, new Lease(message.LeaseId, countedFrom, options.Lease, options.Lease / 5, clock) { Route = path })
+            ),
+        ];
     }
 
     /// <summary>
@@ -168,11 +175,16 @@ internal sealed partial class QueueConsumer(
                 .Read<DequeueReply>()
                 .Messages;
         }
-        catch (OperationCanceledException e) when (e is not CancelledInQueueException)
+        catch (Exception e) when (MayHaveBeenInterrupted(e))
         {
             return (await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false))?.Read<DequeueReply>().Messages ?? [];
         }
     }
+
+    /// <summary>If a handler disposes the client, the disposal can reach the poll before the consumer's own token does.</summary>
+    private bool MayHaveBeenInterrupted(Exception e) =>
+        e is OperationCanceledException and not CancelledInQueueException
+        || (e is ObjectDisposedException && leases.StopConsumers.IsCancellationRequested);
 
     private async Task ProcessAsync(
         MessageReply message,
@@ -183,7 +195,7 @@ internal sealed partial class QueueConsumer(
         CancellationToken cancelHandler
     )
     {
-        using IDisposable processing = leases.Work.Enter();
+        using IDisposable processing = leases.Handlers.Enter();
         leases.Messages[lease.Id] = new HeldLease(lease, Forget);
         try
         {
@@ -193,7 +205,7 @@ internal sealed partial class QueueConsumer(
                 .SetTag("messaging.operation.type", "process")
                 .SetTag("messaging.destination.name", span.GetTagItem(ClientTelemetry.NameTag))
                 .SetTag("messaging.message.id", message.MessageId);
-            bool mayStart = !stopping.IsCancellationRequested && lease.IsHeld;
+            bool mayStart = !stopping.IsCancellationRequested && !leases.StopConsumers.IsCancellationRequested && lease.IsHeld;
             Failure? failure = mayStart ? await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false) : s_unstarted;
             if (failure is { Outcome: not NackOutcome.Released })
             {
@@ -207,13 +219,12 @@ internal sealed partial class QueueConsumer(
 
             // The hold ends here. A renewal that crosses the ack finds the lease gone, and that must not be counted as a loss.
             lease.Dispose();
-            using IDisposable settling = leases.Cleanup.Add();
             Call call = failure is null ? Ack(message) : Nack(message, failure);
-            (await leases.Calls.SendAsync(call, CancellationToken.None).ConfigureAwait(false)).ThrowIfFailed();
+            await SettleAsync(call, lease, stopping).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            Log.NotSettled(logger, message.MessageId, e.Message);
+            Log.NotSettled(logger, message.MessageId, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
         }
         finally
         {
@@ -226,6 +237,18 @@ internal sealed partial class QueueConsumer(
             leases.Messages.TryRemove(lease.Id, out _);
             renewals.Remove(lease);
             lease.Dispose();
+        }
+    }
+
+    private async Task SettleAsync(Call ackOrNack, Lease lease, CancellationToken stopping)
+    {
+        using IDisposable settling = leases.Cleanup.Add();
+        using var limit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
+        using CancellationTokenRegistration onStop = stopping.Register(() => limit.CancelAfter(s_maxRetryTimeWhenStopping));
+        CallResult result = await leases.Calls.SendAsync(ackOrNack, limit.Token).ConfigureAwait(false);
+        if (!result.SucceededUnless(ErrorCodes.LeaseLost))
+        {
+            lease.LogLossOnce();
         }
     }
 
@@ -264,6 +287,11 @@ internal sealed partial class QueueConsumer(
             // After a loss, the handler may have mistaken its own cancellation for a fault of the message.
             Log.Rejected(logger, e, message.MessageId);
             return new Failure(e.Message, null, NackOutcome.Rejected);
+        }
+        catch (OperationCanceledException) when (!lease.IsHeld)
+        {
+            // The handler stopped as requested, and the lease has logged its loss.
+            return s_lost with { Delay = options.RetryDelay };
         }
         catch (Exception e)
         {
@@ -344,5 +372,8 @@ internal sealed partial class QueueConsumer(
             "The consumer stopped with unfinished handlers or acks. Their messages may be delivered again."
         )]
         internal static partial void Unfinished(ILogger logger);
+
+        [LoggerMessage(8, LogLevel.Warning, "Lost the lease on message {Id} of {Resource}, so it may be delivered again.")]
+        internal static partial void Lost(ILogger logger, string id, string? resource);
     }
 }

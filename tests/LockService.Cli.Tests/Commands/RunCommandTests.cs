@@ -204,6 +204,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
         await client.Locks.ForceReleaseAsync("broken-job");
 
         Assert.Equal(124, await command.EndAsync());
+        Assert.Equal("lockctl: lost the lease on broken-job, so the command was stopped.", (await command.Errors).Trim());
     }
 
     [Fact]

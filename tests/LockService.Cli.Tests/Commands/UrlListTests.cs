@@ -23,4 +23,15 @@ public sealed class UrlListTests(ServiceFixture service)
 
         Assert.Equal(0, await lockctl.EndAsync());
     }
+
+    [Fact]
+    public async Task Command_gives_up_the_connect_to_a_dead_host_before_the_attempt_times_out()
+    {
+        using var dead = new DeadHost();
+
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(dead.Url, "status", "--url", $"{dead.Url},{service.Address}");
+
+        Assert.Equal(0, exitCode);
+        Assert.Contains("Connection timed out", errors, StringComparison.Ordinal);
+    }
 }

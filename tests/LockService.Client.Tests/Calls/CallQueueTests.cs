@@ -41,7 +41,7 @@ public sealed class CallQueueTests : IAsyncDisposable
 
     [Theory]
     [InlineData("acquire", 0, 64)]
-    [InlineData("acquire", 10, 256)]
+    [InlineData("acquire", 10, 64 + 64)]
     [InlineData("release", 0, 64)]
     public async Task Burst_has_a_limited_number_of_requests_in_flight(string operation, int waitSeconds, int limit)
     {

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net;
-using System.Net.Sockets;
 using LockService.Client.Calls;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -89,25 +88,6 @@ public sealed class FailoverTests : IDisposable
             return waiting.IsCompleted;
         });
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
-    }
-
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Every_address_of_a_host_is_tried(long generation)
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        int port = ((IPEndPoint)listener.LocalEndpoint).Port;
-
-        await using Stream stream = await DefaultHandler.ConnectAsync(
-            [IPAddress.Parse("127.0.0.2"), IPAddress.Loopback],
-            port,
-            generation,
-            default
-        );
-
-        Assert.Equal(listener.LocalEndpoint, ((NetworkStream)stream).Socket.RemoteEndPoint);
     }
 
     private static HttpResponseMessage Waiting(Pipe? body = null) =>

@@ -87,7 +87,7 @@ public sealed class SharedConnectionTests : IAsyncLifetime
         LockHandle held = await _client.Locks.AcquireAsync("a", s_waitForever);
         using var leave = new CancellationTokenSource();
         Task waiting = Task.WhenAll(Enumerable.Range(0, 150).Select(_ => _client.Locks.AcquireAsync("a", s_waitForever, leave.Token)));
-        await Eventually.TrueAsync("all wait", async () => (await _client.Locks.GetAsync("a")).QueueLength == 150);
+        await Eventually.TrueAsync("all wait", async () => (await _client.Locks.GetAsync("a")).QueueLength == 128);
 
         await leave.CancelAsync();
 

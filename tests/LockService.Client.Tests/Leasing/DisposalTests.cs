@@ -88,6 +88,65 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
         Assert.Empty((await _observer.Locks.GetAsync(_name)).Waiters);
     }
 
+    [Fact]
+    public async Task Disposing_the_client_ends_a_watcher_whose_stream_is_open()
+    {
+        LockServiceClient client = service.NewClient();
+        await using IAsyncEnumerator<object> events = client.Locks.WatchAsync(_name).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+        Task next = events.MoveNextAsync().AsTask();
+
+        await client.DisposeAsync();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Eventually.CompletesAsync("the watcher ends", next));
+    }
+
+    [Fact]
+    public async Task While_disposal_waits_for_a_handler_other_leases_stay_held_and_no_consumer_starts()
+    {
+        LockServiceClient client = service.NewClient();
+        LockHandle held = await client.Locks.AcquireAsync(_name, new() { Ttl = s_ttl });
+        await client.Queues.EnqueueAsync(_name, 1);
+        Task consuming = client.Queues.ConsumeAsync(_name, (_, _) =>
+        {
+            _started.SetResult();
+            return _finish.Task;
+        });
+        await Eventually.CompletesAsync("the handler starts", _started.Task);
+
+        Task disposing = client.DisposeAsync().AsTask();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => client.Queues.ConsumeAsync(_name, (_, _) => Task.CompletedTask));
+        Assert.True(held.IsHeld);
+        _finish.SetResult();
+        await Eventually.CompletesAsync("all work ends", Task.WhenAll(consuming, disposing, held.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Disposal_gives_up_an_ack_after_ten_seconds()
+    {
+        using var down = new FakeService();
+        down.Next = (_, cancellationToken) =>
+        {
+            if (down.Addresses.Count > 1)
+            {
+                return FakeService.HangAsync(cancellationToken);
+            }
+
+            return Task.FromResult(new HttpResponseMessage { Content = new StringContent("""{"messages":[{"leaseId":"id","body":1}]}""") });
+        };
+        var client = new FakeTimeClient(new LockServiceOptions { Handler = down });
+        using var stop = new CancellationTokenSource();
+        _ = client.Queues.ConsumeAsync(_name, (_, _) => stop.CancelAsync(), new() { ShutdownTimeout = s_ttl }, stop.Token);
+        await Eventually.TrueAsync("the ack is sent", () => down.Addresses.Count > 1);
+        Task disposing = client.DisposeAsync().AsTask();
+
+        client.Clock.Advance(TimeSpan.FromSeconds(10));
+
+        await Eventually.CompletesAsync("the client is disposed", disposing);
+        Assert.StartsWith("Could not acknowledge", client.Logger.LatestRecord.Message, StringComparison.Ordinal);
+    }
+
     private async Task WorkUntilFinishedAsync(CancellationToken stop)
     {
         _started.SetResult();
@@ -107,7 +166,7 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
                 break;
             case "message":
                 await client.Queues.EnqueueAsync(_name, 1);
-                await client.Queues.ConsumeAsync(_name, (_, stop) => work(stop), new() { Lease = s_ttl });
+                await client.Queues.ConsumeAsync(_name, (_, stop) => work(stop), new() { Lease = s_ttl, ShutdownTimeout = TimeSpan.Zero });
                 break;
             case "partition":
                 await using (MemberHandle member = await client.Groups.JoinAsync(_name, "ann", new() { Ttl = s_ttl }))

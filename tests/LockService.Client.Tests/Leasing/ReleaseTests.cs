@@ -1,6 +1,9 @@
+using System.Net;
 using LockService.Client.Leasing;
+using LockService.Contracts.Leases;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -21,6 +24,26 @@ public sealed class ReleaseTests
         }
 
         Assert.Contains(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");
+    }
+
+    [Theory]
+    [InlineData(HttpStatusCode.ServiceUnavailable, 1)]
+    [InlineData(HttpStatusCode.GatewayTimeout, 0)]
+    public async Task Retried_release_logs_a_loss_only_if_its_first_attempt_was_not_applied(HttpStatusCode first, int warnings)
+    {
+        using FakeService service = RespondWith(
+            Grant(),
+            FakeService.Error(first, "failed"),
+            FakeService.Ok(new ReleaseLeasesReply(0, ["id"]))
+        );
+        var logger = new FakeLogger<LockServiceClient>();
+
+        await using (LockServiceClient client = service.NewClient(logger: logger))
+        {
+            await client.Locks.WithLockAsync("a", (_, _) => Task.CompletedTask);
+        }
+
+        Assert.Equal(warnings, logger.Collector.GetSnapshot().Count(line => line.Id.Name == LeaseService.LostEvent));
     }
 
     [Fact]

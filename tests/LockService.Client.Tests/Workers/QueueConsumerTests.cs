@@ -139,10 +139,10 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Disposing_the_client_cancels_the_handlers_and_returns_their_messages()
+    public async Task Disposing_the_client_cancels_the_handlers_at_their_shutdown_timeout_and_returns_their_messages()
     {
         LockServiceClient client = service.NewClient();
-        (Task consuming, CancellationToken handlerToken) = await StartSlowHandlerAsync(client, Timeout.InfiniteTimeSpan);
+        (Task consuming, CancellationToken handlerToken) = await StartSlowHandlerAsync(client, TimeSpan.Zero);
 
         await client.DisposeAsync();
 

@@ -1,26 +1,35 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Client;
 using LockService.Client.Driver;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Preview.Transactions;
 
 // The driver for clients/conformance. It reads one JSON step per line from standard input, and prints one JSON result per line.
 LockServiceClient client = null!;
-var log = new LastLogLine();
-Dictionary<string, LeaseHandle> held = [];
+WarningLog log = null!;
+ConcurrentDictionary<string, LeaseHandle> held = [];
+ConcurrentQueue<LeaseHandle> handles = [];
+Dictionary<string, Task<JsonObject>[]> spawned = [];
 Dictionary<string, BackgroundWork> started = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
-    JsonObject step = JsonNode.Parse(line)!.AsObject();
+    JsonObject result = await ExecuteAsync(JsonNode.Parse(line)!.AsObject());
+    Console.WriteLine(result.ToJsonString());
+}
+
+async Task<JsonObject> ExecuteAsync(JsonObject step)
+{
     using var cancellation = new CancellationTokenSource(
         step["cancelAfterMs"] is { } time ? TimeSpan.FromMilliseconds((double)time) : Timeout.InfiniteTimeSpan
     );
     JsonObject result;
     try
     {
-        result = await RunStepAsync(step, (string?)step["name"] ?? (string?)step["key"] ?? "", cancellation.Token);
+        result = await RunStepAsync(step, cancellation.Token);
     }
     catch (LockServiceException e)
     {
@@ -34,11 +43,13 @@ while (await Console.In.ReadLineAsync() is { } line)
             ["error"] = e is OperationCanceledException ? "Cancelled" : e.GetType().Name.Replace("Exception", "", StringComparison.Ordinal),
         };
     }
-    Console.WriteLine(result.ToJsonString());
+
+    return result;
 }
 
-async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationToken stop)
+async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
 {
+    string name = (string?)step["name"] ?? (string?)step["key"] ?? "";
     (TimeSpan ttl, TimeSpan wait) = (Time("ttlMs", 30_000), step["waitForever"] is null ? Time("waitMs", 0) : Timeout.InfiniteTimeSpan);
     switch ((string?)step["do"])
     {
@@ -52,12 +63,14 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 KeyFile = (string?)step["keyFile"],
                 RetryTimeout = Time("retryTimeoutMs", 30_000),
             };
+            log = new WarningLog();
             client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner }, log);
-            return [];
+            return new() { ["lacks"] = new JsonArray("dequeue", "atLeast") };
         case "close":
             // In .NET every lease has a scope, which ends when its handle is disposed.
-            await Task.WhenAll([client.DisposeAsync().AsTask(), .. held.Values.Select(handle => handle.DisposeAsync().AsTask())]);
-            held.Clear();
+            LeaseHandle[] open = [.. handles];
+            handles.Clear();
+            await Task.WhenAll([client.DisposeAsync().AsTask(), .. open.Select(handle => handle.DisposeAsync().AsTask())]);
             return [];
         case "start":
             await (started[name] = new BackgroundWork()).StartAsync(client, (string)step["under"]!, name, ttl);
@@ -65,10 +78,40 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "finish":
             await started[name].FinishAsync();
             return [];
+        case "spawn":
+            spawned[(string)step["id"]!] = [.. Enumerable.Range(0, (int)step["count"]!).Select(Spawn)];
+            return [];
+        case "join":
+            JsonObject[] results = await Task.WhenAll(spawned[(string)step["id"]!]);
+            JsonObject outcomes = [];
+            foreach ((string outcome, int count) in results.CountBy(result => (string?)result["error"] ?? "ok"))
+            {
+                outcomes[outcome] = count;
+            }
+
+            return new() { ["outcomes"] = outcomes };
+        case "consume":
+            await QueueSteps.StartConsumerAsync(client, name, step, RunStepAsync);
+            return [];
+        case "once":
+            JsonText value = await client.Once.GetOrComputeAsync(name, ComputeAsync, new() { Wait = wait }, stop);
+            return new() { ["value"] = JsonNode.Parse(value.Utf8.Span) };
         case "lock":
-            return Keep(await client.Locks.AcquireAsync(name, new() { Ttl = ttl, Wait = wait }, stop));
+            LockMode mode = (string?)step["mode"] == "shared" ? LockMode.Shared : LockMode.Exclusive;
+            return await HoldAsync(
+                await client.Locks.AcquireAsync(
+                    name,
+                    new()
+                    {
+                        Ttl = ttl,
+                        Wait = wait,
+                        Mode = mode,
+                    },
+                    stop
+                )
+            );
         case "semaphore":
-            return Keep(
+            return await HoldAsync(
                 await client.Semaphores.AcquireAsync(
                     name,
                     new()
@@ -81,7 +124,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 )
             );
         case "campaign":
-            return Keep(
+            return await HoldAsync(
                 await client.Elections.CampaignAsync(
                     name,
                     new()
@@ -103,7 +146,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "lost":
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, held[name].Lost)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return [];
+            return new() { ["message"] = DescribeLoss(held[name]) };
         case "release":
             await held[name].DisposeAsync();
             return [];
@@ -127,12 +170,14 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "enqueue":
             return await QueueSteps.EnqueueAsync(client, name, Json("body"), step);
         case "ack":
-            // The client acknowledges only through a consumer, which reports a rejected ack in its log.
+            // The client acknowledges only through a consumer, which reports a rejected ack in its log. Disposal waits for that.
             using (var received = new CancellationTokenSource())
             {
                 await client.Queues.ConsumeAsync(name, (_, _) => received.CancelAsync(), null, received.Token);
             }
-            return log.Last.Contains(ErrorCodes.LeaseLost, StringComparison.Ordinal) ? Failure(ErrorCodes.LeaseLost) : [];
+
+            await client.DisposeAsync();
+            return log.HasReportedLoss ? Failure(ErrorCodes.LeaseLost) : [];
         case "work":
             return await QueueSteps.WorkAsync(client, name, step);
         case "take":
@@ -160,7 +205,48 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
     }
     TimeSpan Time(string field, double otherwise) => TimeSpan.FromMilliseconds((double?)step[field] ?? otherwise);
     JsonText Json(string field) => new(Encoding.UTF8.GetBytes(step[field]?.ToJsonString() ?? "null"));
-    JsonObject Keep(LeaseHandle handle) => new() { ["fencingToken"] = (held[name] = handle).FencingToken };
+
+    async Task<JsonObject> HoldAsync(LeaseHandle handle)
+    {
+        if (step["holdMs"] is null)
+        {
+            held[name] = handle;
+            handles.Enqueue(handle);
+        }
+        else
+        {
+            await Task.Delay(Time("holdMs", 0), TimeProvider.System, CancellationToken.None);
+            await handle.DisposeAsync();
+        }
+
+        return new() { ["fencingToken"] = handle.FencingToken };
+    }
+
+    async Task<JsonText> ComputeAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(Time("busyMs", 0), TimeProvider.System, cancellationToken);
+        return new JsonText("1"u8.ToArray());
+    }
+
+    Task<JsonObject> Spawn(int number)
+    {
+        JsonObject copy = step["step"]!.DeepClone().AsObject();
+        copy["name"] = ((string?)copy["name"])?.Replace("{i}", $"{number}", StringComparison.Ordinal);
+        return ExecuteAsync(copy);
+    }
+}
+
+static string DescribeLoss(LeaseHandle handle)
+{
+    try
+    {
+        handle.ThrowIfLost();
+        return "";
+    }
+    catch (LeaseLostException e)
+    {
+        return e.Message;
+    }
 }
 
 static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransient = false)
@@ -168,7 +254,7 @@ static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransie
     string pascal = string.Concat(code.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
     string error =
         code == ErrorCodes.Unauthenticated ? "Unauthorized"
-        : isTransient && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
+        : isTransient && code is not (ErrorCodes.OutcomeUnknown or ErrorCodes.QuotaExceeded) ? "Unavailable"
         : "LockHeld NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
             .Split(' ')
             .Contains(pascal)

@@ -4,7 +4,7 @@ using LockService.Contracts;
 
 namespace LockService.Client.Driver;
 
-/// <summary>The steps <c>enqueue</c> and <c>work</c>.</summary>
+/// <summary>The steps <c>enqueue</c>, <c>consume</c> and <c>work</c>.</summary>
 internal static class QueueSteps
 {
     internal static async Task<JsonObject> EnqueueAsync(LockServiceClient client, string queue, JsonText body, JsonObject step)
@@ -17,6 +17,34 @@ internal static class QueueSteps
 
         var options = new EnqueueOptions { GroupId = (string?)step["groupId"], DeduplicationKey = (string?)step["deduplicationKey"] };
         return new() { ["duplicate"] = (await client.Queues.EnqueueAsync(queue, body, options)).IsDuplicate };
+    }
+
+    /// <summary>Completes when the handler is running.</summary>
+    internal static Task StartConsumerAsync(
+        LockServiceClient client,
+        string queue,
+        JsonObject step,
+        Func<JsonObject, CancellationToken, Task> runStep
+    )
+    {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var options = new ConsumerOptions { ShutdownTimeout = TimeSpan.FromMilliseconds((double?)step["shutdownTimeoutMs"] ?? 20_000) };
+        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, options);
+        return Task.WhenAny(started.Task, consuming).Unwrap();
+
+        async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken cancellationToken)
+        {
+            started.TrySetResult();
+            foreach (JsonNode? inner in step["steps"]?.AsArray() ?? [])
+            {
+                await runStep(inner!.AsObject(), cancellationToken);
+            }
+
+            if ((bool?)step["hang"] == true)
+            {
+                await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
+            }
+        }
     }
 
     internal static async Task<JsonObject> WorkAsync(LockServiceClient client, string queue, JsonObject step)

@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Net;
+
+namespace LockService.Client.Calls;
+
+/// <summary>
+/// Checks an instance after a cancelled attempt. A cancellation says nothing about the instance, so callers whose deadline is shorter than
+/// <see cref="ServiceCaller.MaxSilence"/> would otherwise never leave a frozen instance. Thread-safe.
+/// </summary>
+internal sealed class InstanceProbes(HttpClient http, Instances instances, TimeProvider clock, CancellationToken closed)
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<Uri, bool> _running = new();
+
+    /// <summary>Starts probing in the background, unless the instance is the only one or already has a probe.</summary>
+    internal void Start(Target target)
+    {
+        if (instances.Count == 1)
+        {
+            return;
+        }
+
+        if (_running.TryAdd(target.Instance, true))
+        {
+            _ = Background.Run(() => ProbeUntilHealthyAsync(target));
+        }
+    }
+
+    /// <summary>All probes use the same target, so that their failures replace the client's connections only once.</summary>
+    private async Task ProbeUntilHealthyAsync(Target target)
+    {
+        try
+        {
+            bool hasFailed = true;
+            while (hasFailed && !closed.IsCancellationRequested)
+            {
+                hasFailed = await IsFailingAsync(target.Instance).ConfigureAwait(false);
+                if (hasFailed)
+                {
+                    instances.RecordFailure(target);
+                }
+
+                await Task.Delay(s_pause, clock, closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        finally
+        {
+            _running.TryRemove(target.Instance, out _);
+        }
+    }
+
+    private async Task<bool> IsFailingAsync(Uri instance)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout, clock);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, closed);
+        try
+        {
+            using HttpResponseMessage response = await http.GetAsync(Instances.Resolve(instance, "/readyz"), stop.Token)
+                .ConfigureAwait(false);
+
+            // A proxy may not expose this path, so a 4xx is not a failure.
+            return response.StatusCode is >= HttpStatusCode.BadGateway and <= HttpStatusCode.GatewayTimeout;
+        }
+        catch (Exception e)
+        {
+            return ServiceCaller.IsNetworkFailure(e) && !ServiceCaller.IsLocalFailure(e) && !closed.IsCancellationRequested;
+        }
+    }
+}
