@@ -100,12 +100,13 @@ public class ConfigurationClient
 
     /// <summary>Lists the versions of a key that are still kept, newest first.</summary>
     /// <exception cref="LockServiceException">The key does not exist, or the request failed.</exception>
-    public virtual async Task<IReadOnlyList<ConfigReply>> GetHistoryAsync(string key, CancellationToken cancellationToken = default) =>
-        (
-            await Context()
-                .Calls.ReadAsync<ConfigHistoryReply>($"{ResourcePath.Of("config", key)}/history", cancellationToken)
-                .ConfigureAwait(false)
-        ).Items;
+    public virtual async Task<IReadOnlyList<ConfigReply>> GetHistoryAsync(string key, CancellationToken cancellationToken = default)
+    {
+        ConfigHistoryReply history = await Context()
+            .Calls.ReadAsync<ConfigHistoryReply>($"{ResourcePath.Of("config", key)}/history", cancellationToken)
+            .ConfigureAwait(false);
+        return history.Items;
+    }
 
     /// <summary>Writes the value of an earlier version as a new version.</summary>
     /// <param name="key">The key.</param>
@@ -121,11 +122,10 @@ public class ConfigurationClient
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("config", key)}/rollback", ("reason", reason));
-        return (
-            await Context()
-                .Calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellationToken)
-                .ConfigureAwait(false)
-        ).Read<ConfigReply>();
+        CallResult result = await Context()
+            .Calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellationToken)
+            .ConfigureAwait(false);
+        return result.Read<ConfigReply>();
     }
 
     /// <summary>Deletes a key and its history.</summary>

@@ -71,9 +71,21 @@ public sealed class DistributedRateLimiter : RateLimiter
         try
         {
             // During an outage only one request at a time waits for the timeout, to find out whether the service is back.
-            Result result =
-                _isUnavailable && inFlight > 1 ? _unavailable : await TakeAsync(permitCount, cancellationToken).ConfigureAwait(false);
-            Interlocked.Increment(ref result.IsAcquired ? ref _successes : ref _failures);
+            Result result = _unavailable;
+            if (!_isUnavailable || inFlight <= 1)
+            {
+                result = await TakeAsync(permitCount, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (result.IsAcquired)
+            {
+                Interlocked.Increment(ref _successes);
+            }
+            else
+            {
+                Interlocked.Increment(ref _failures);
+            }
+
             return result;
         }
         finally

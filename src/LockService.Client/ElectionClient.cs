@@ -122,9 +122,8 @@ public partial class ElectionClient
         Call CreateCall(TimeSpan part) => Call.Get(path, part);
         bool IsTimeout(CallResult result) => result.Problem is null && (result.Read<ElectionReply>().Leader?.Term ?? 0) <= after;
 
-        return (
-            await Context().Calls.WaitAsync(wait, CreateCall, IsTimeout, cancellationToken).ConfigureAwait(false)
-        ).Read<ElectionReply>();
+        CallResult result = await Context().Calls.WaitAsync(wait, CreateCall, IsTimeout, cancellationToken).ConfigureAwait(false);
+        return result.Read<ElectionReply>();
     }
 
     /// <summary>Lists the elections that have a leader, ordered by name.</summary>
@@ -146,7 +145,8 @@ public partial class ElectionClient
     public virtual async Task DeposeAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
     {
         string path = ResourcePath.WithQuery(ResourcePath.Of("elections", name), ("reason", reason));
-        (await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        CallResult result = await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
     }
 
     /// <summary>Streams the election's state and then its events until cancelled. Reconnects after any outage.</summary>
@@ -181,7 +181,12 @@ public partial class ElectionClient
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return granted is null ? null : new LeadershipHandle(context.Leases, granted, options.Ttl);
+        if (granted is null)
+        {
+            return null;
+        }
+
+        return new LeadershipHandle(context.Leases, granted, options.Ttl);
     }
 
     private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);

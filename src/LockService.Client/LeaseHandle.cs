@@ -143,7 +143,12 @@ public abstract class LeaseHandle : IAsyncDisposable
             throw new LeaseLostException(Lease, e);
         }
 
-        return WasLost ? throw new LeaseLostException(Lease) : result;
+        if (WasLost)
+        {
+            throw new LeaseLostException(Lease);
+        }
+
+        return result;
     }
 
     /// <summary>Releases the lease in the background. Called from a finalizer, which cannot wait.</summary>
@@ -212,7 +217,8 @@ public abstract class LeaseHandle : IAsyncDisposable
     private async Task ReleaseAfterAsync(Task work)
     {
         await work.ConfigureAwait(false);
-        if (Interlocked.Exchange(ref _released, 1) == 0 && _leases is not null)
+        bool isFirstRelease = Interlocked.Exchange(ref _released, 1) == 0;
+        if (isFirstRelease && _leases is not null)
         {
             // The release begins before the scope ends, so that the client's disposal cannot miss both.
             Task releasing = _leases.ReleaseAsync(Lease);

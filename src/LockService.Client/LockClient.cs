@@ -105,7 +105,8 @@ public class LockClient
     public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken = default)
     {
         Call call = Call.Idempotent($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken });
-        return (await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<VerifyReply>().Valid;
+        CallResult result = await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.Read<VerifyReply>().Valid;
     }
 
     /// <summary>Streams the lock's state and then its events until cancelled. Reconnects after any outage.</summary>
@@ -143,7 +144,12 @@ public class LockClient
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return granted is null ? null : new LockHandle(context.Leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, name);
+        if (granted is null)
+        {
+            return null;
+        }
+
+        return new LockHandle(context.Leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, name);
     }
 
     private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);

@@ -72,7 +72,8 @@ public class OnceClient
     public virtual async Task RemoveAsync(string key, string? reason = null, CancellationToken cancellationToken = default)
     {
         Call call = Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of("once", key), ("reason", reason)));
-        (await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        CallResult result = await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
     }
 
     /// <summary>A client that only reads the value has no lease, and gets a placeholder with an empty id.</summary>

@@ -55,7 +55,8 @@ public class QueueClient
         }
 
         NewMessage message = options.ToMessage(MessageJson.Serialize(body, Context().Json));
-        return (await EnqueueAllAsync(queue, [message], cancellationToken).ConfigureAwait(false))[0];
+        IReadOnlyList<EnqueueResult> results = await EnqueueAllAsync(queue, [message], cancellationToken).ConfigureAwait(false);
+        return results[0];
     }
 
     /// <summary>Enqueues 1 to 100 messages atomically: all of them or none.</summary>
@@ -142,7 +143,8 @@ public class QueueClient
     public virtual async Task<QueueReply> SetAsync(string queue, SetQueueRequest settings, CancellationToken cancellationToken = default)
     {
         Call call = Call.Post(ResourcePath.Of("queues", queue), settings) with { Method = HttpMethod.Put };
-        return (await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<QueueReply>();
+        CallResult result = await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.Read<QueueReply>();
     }
 
     /// <summary>Stops all deliveries from a queue until it is resumed. The queue still accepts messages.</summary>
@@ -194,7 +196,8 @@ public class QueueClient
     )
     {
         Call call = Call.Change(HttpMethod.Post, ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/{verb}", ("reason", reason)));
-        return (await context.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<QueueReply>();
+        CallResult result = await context.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.Read<QueueReply>();
     }
 
     private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);

@@ -74,7 +74,8 @@ public class QueueMessageClient
     )
     {
         string path = ResourcePath.WithQuery(PathOf(queue, messageId), ("force", force ? "true" : null), ("reason", reason));
-        (await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        CallResult result = await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
     }
 
     /// <summary>Deletes all messages in one state. Leased messages are kept.</summary>
@@ -88,11 +89,10 @@ public class QueueMessageClient
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/purge", ("reason", reason));
-        return (
-            await Context().Calls.SendAsync(Call.Post(path, new PurgeRequest { State = state }), cancellationToken).ConfigureAwait(false)
-        )
-            .Read<PurgeReply>()
-            .Purged;
+        CallResult result = await Context()
+            .Calls.SendAsync(Call.Post(path, new PurgeRequest { State = state }), cancellationToken)
+            .ConfigureAwait(false);
+        return result.Read<PurgeReply>().Purged;
     }
 
     /// <summary>Moves dead letters back into the queue and resets their delivery counts.</summary>
@@ -106,9 +106,10 @@ public class QueueMessageClient
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/redrive", ("reason", reason));
-        return (await Context().Calls.SendAsync(Call.Post(path, which ?? new RedriveRequest()), cancellationToken).ConfigureAwait(false))
-            .Read<RedriveReply>()
-            .Redriven;
+        CallResult result = await Context()
+            .Calls.SendAsync(Call.Post(path, which ?? new RedriveRequest()), cancellationToken)
+            .ConfigureAwait(false);
+        return result.Read<RedriveReply>().Redriven;
     }
 
     private static string PathOf(string queue, string messageId) =>

@@ -51,32 +51,37 @@ public class RateLimitClient
         CallResult result = await SendTakeAsync(Context().Calls, path, request with { }, hasKey, cancellationToken).ConfigureAwait(false);
 
         // The rate-limited problem has the same fields as the success response, with allowed set to false.
-        return (
-            result.SucceededUnless(RateLimitErrorCodes.RateLimited) ? result : result with { Problem = null }
-        ).Read<TakeRateLimitReply>();
+        if (!result.SucceededUnless(RateLimitErrorCodes.RateLimited))
+        {
+            result = result with { Problem = null };
+        }
+
+        return result.Read<TakeRateLimitReply>();
     }
 
     /// <summary>Refunds unused tokens. Call it within the window in which they were taken, or it refunds other clients' tokens.</summary>
-    public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellationToken = default) =>
-        (
-            await Context()
-                .Calls.SendAsync(
-                    Call.Post($"{ResourcePath.Of(Kind, name)}/give-back", new GiveBackRateLimitRequest { Cost = cost }),
-                    cancellationToken
-                )
-                .ConfigureAwait(false)
-        ).ThrowIfFailed();
+    public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellationToken = default)
+    {
+        CallResult result = await Context()
+            .Calls.SendAsync(
+                Call.Post($"{ResourcePath.Of(Kind, name)}/give-back", new GiveBackRateLimitRequest { Cost = cost }),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        result.ThrowIfFailed();
+    }
 
     /// <summary>Refills a rate limit. Requires the admin permission.</summary>
-    public virtual async Task ResetAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
-        (
-            await Context()
-                .Calls.SendAsync(
-                    Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of(Kind, name), ("reason", reason))),
-                    cancellationToken
-                )
-                .ConfigureAwait(false)
-        ).ThrowIfFailed();
+    public virtual async Task ResetAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
+    {
+        CallResult result = await Context()
+            .Calls.SendAsync(
+                Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of(Kind, name), ("reason", reason))),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        result.ThrowIfFailed();
+    }
 
     /// <summary>
     /// Reads a rate limit's current state, under the parameters of its last successful take. Returns null if the limit was never used, or

@@ -49,7 +49,8 @@ public class SemaphoreClient
     )
     {
         Call call = Call.Post(ResourcePath.Of("semaphores", name), settings) with { Method = HttpMethod.Put };
-        return (await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<SemaphoreReply>();
+        CallResult result = await Context().Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.Read<SemaphoreReply>();
     }
 
     /// <summary>Deletes a semaphore.</summary>
@@ -125,7 +126,12 @@ public class SemaphoreClient
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return granted is null ? null : new PermitHandle(context.Leases, granted, options.Ttl);
+        if (granted is null)
+        {
+            return null;
+        }
+
+        return new PermitHandle(context.Leases, granted, options.Ttl);
     }
 
     private ClientContext Context([CallerMemberName] string member = "") => _context ?? throw TestDoubles.NotOverridden(this, member);

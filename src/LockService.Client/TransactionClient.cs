@@ -40,23 +40,38 @@ public class TransactionClient
         List<HeldLease> releasedByThen = ReleasedBy(leases, request.Then);
         List<HeldLease> releasedByElse = ReleasedBy(leases, request.Else);
         List<HeldLease> pending = [.. releasedByThen, .. releasedByElse];
-        pending.ForEach(held => held.Lease.BeginPendingRelease());
+        foreach (HeldLease held in pending)
+        {
+            held.Lease.BeginPendingRelease();
+        }
+
         try
         {
             CallResult result = await leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
             TransactionReply reply = result.Read<TransactionReply>();
             List<HeldLease> released = reply.Succeeded ? releasedByThen : releasedByElse;
-            released.ForEach(held => held.Forget());
+            foreach (HeldLease held in released)
+            {
+                held.Forget();
+            }
+
             return reply;
         }
         catch (Exception e)
         {
-            pending.ForEach(held => held.Lease.PendingReleaseFailed(e));
+            foreach (HeldLease held in pending)
+            {
+                held.Lease.PendingReleaseFailed(e);
+            }
+
             throw;
         }
         finally
         {
-            pending.ForEach(held => held.Lease.EndPendingRelease());
+            foreach (HeldLease held in pending)
+            {
+                held.Lease.EndPendingRelease();
+            }
         }
     }
 

@@ -38,15 +38,18 @@ internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHan
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return await acquire(timeout, cancellationToken).ConfigureAwait(false) is { } handle ? new ServiceHandle(handle) : null;
+        LeaseHandle? handle = await acquire(timeout, cancellationToken).ConfigureAwait(false);
+        return handle is null ? null : new ServiceHandle(handle);
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
         ValueTask<IDistributedSynchronizationHandle?> attempt,
         TimeSpan? timeout
-    ) =>
-        await attempt.ConfigureAwait(false)
-        ?? throw new TimeoutException($"Timed out after {timeout} while waiting to acquire the lock or permit.");
+    )
+    {
+        IDistributedSynchronizationHandle? handle = await attempt.ConfigureAwait(false);
+        return handle ?? throw new TimeoutException($"Timed out after {timeout} while waiting to acquire the lock or permit.");
+    }
 
     /// <summary>Blocking cannot deadlock here, because no continuation needs the caller's synchronization context.</summary>
     private static T Blocking<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();

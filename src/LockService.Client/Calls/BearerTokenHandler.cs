@@ -24,7 +24,12 @@ internal sealed class BearerTokenHandler : DelegatingHandler
             return;
         }
 
-        string? key = options.Key ?? (options.KeyFile is null ? LockServiceOptions.Variable(LockServiceOptions.KeyVariable) : null);
+        string? key = options.Key;
+        if (key is null && options.KeyFile is null)
+        {
+            key = LockServiceOptions.Variable(LockServiceOptions.KeyVariable);
+        }
+
         if (key is not null)
         {
             _key = Validated(key);
@@ -89,7 +94,8 @@ internal sealed class BearerTokenHandler : DelegatingHandler
         try
         {
             // WaitAsync enforces the attempt's timeout on a provider that ignores its cancellation token.
-            return Validated(await _provider(cancellationToken).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false));
+            string token = await _provider(cancellationToken).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+            return Validated(token);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -97,16 +103,27 @@ internal sealed class BearerTokenHandler : DelegatingHandler
         }
     }
 
-    private static string FirstLine(string file, string text) =>
-        text.Split('\n', 2)[0].Trim() is { Length: > 0 } key
-            ? Validated(key)
-            : throw new ArgumentException($"The first line of the API key file '{file}' is empty.");
+    private static string FirstLine(string file, string text)
+    {
+        string key = text.Split('\n', 2)[0].Trim();
+        if (key.Length == 0)
+        {
+            throw new ArgumentException($"The first line of the API key file '{file}' is empty.");
+        }
+
+        return Validated(key);
+    }
 
     /// <summary>HttpClient's own error for an invalid header could quote the key.</summary>
-    private static string Validated(string key) =>
-        key.Any(character => char.IsControl(character) || !char.IsAscii(character))
-            ? throw new ArgumentException("The API key must be printable ASCII. Check it for a trailing line break.")
-            : key;
+    private static string Validated(string key)
+    {
+        if (key.Any(character => char.IsControl(character) || !char.IsAscii(character)))
+        {
+            throw new ArgumentException("The API key must be printable ASCII. Check it for a trailing line break.");
+        }
+
+        return key;
+    }
 }
 
 /// <summary>The application's token provider threw, so the request was not sent.</summary>

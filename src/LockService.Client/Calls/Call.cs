@@ -127,9 +127,12 @@ internal static class ResourcePath
     internal static string Of(string kind, string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return ResourceNames.FindError(name) is { } error
-            ? throw new ArgumentException($"The name {error}", nameof(name))
-            : $"/v1/{kind}/{Uri.EscapeDataString(name)}";
+        if (ResourceNames.FindError(name) is { } error)
+        {
+            throw new ArgumentException($"The name {error}", nameof(name));
+        }
+
+        return $"/v1/{kind}/{Uri.EscapeDataString(name)}";
     }
 
     /// <summary>Appends query parameters.</summary>

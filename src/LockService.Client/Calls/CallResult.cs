@@ -115,7 +115,8 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     private static Problem ProblemOf(Uri instance, HttpResponseMessage response, byte[] body)
     {
         bool isProblemJson = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
-        Problem problem = (isProblemJson ? Problems.TryRead(body) : null) ?? NotFromService(instance, (int)response.StatusCode);
+        Problem? problem = isProblemJson ? Problems.TryRead(body) : null;
+        problem ??= NotFromService(instance, (int)response.StatusCode);
         return problem.RetryAfterMs is null && response.Headers.RetryAfter is { } after
             ? problem with
             {

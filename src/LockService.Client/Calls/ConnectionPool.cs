@@ -73,7 +73,8 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
             if (generation > _generation)
             {
                 // Disposing a handler closes its idle connections, and the others when their requests have ended.
-                Interlocked.Exchange(ref _current, new HttpMessageInvoker(createHandler(generation))).Dispose();
+                HttpMessageInvoker previous = Interlocked.Exchange(ref _current, new HttpMessageInvoker(createHandler(generation)));
+                previous.Dispose();
                 _generation = generation;
             }
 

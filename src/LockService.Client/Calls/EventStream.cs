@@ -60,7 +60,8 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
         string? last = null;
         while (true)
         {
-            if (await calls.OpenStreamAsync(path, last, cancellationToken).ConfigureAwait(false) is var (response, target))
+            (HttpResponseMessage, Target)? opened = await calls.OpenStreamAsync(path, last, cancellationToken).ConfigureAwait(false);
+            if (opened is (HttpResponseMessage response, Target target))
             {
                 using (response)
                 {

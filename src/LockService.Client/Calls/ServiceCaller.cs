@@ -177,8 +177,11 @@ internal sealed partial class ServiceCaller : IDisposable
 
     /// <summary>Sends a request and parses its response.</summary>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    internal async Task<T> SendAsync<T>(Call call, CancellationToken cancellationToken) =>
-        (await SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<T>();
+    internal async Task<T> SendAsync<T>(Call call, CancellationToken cancellationToken)
+    {
+        CallResult result = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.Read<T>();
+    }
 
     /// <summary>Reads a resource that always exists.</summary>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
@@ -301,7 +304,8 @@ internal sealed partial class ServiceCaller : IDisposable
         do
         {
             string address = ResourcePath.WithQuery(path, ("prefix", prefix), ("delimiter", delimiter), ("after", next), ("limit", limit));
-            ListPage<TItem> page = split(await ReadAsync<TPage>(address, cancellationToken).ConfigureAwait(false));
+            TPage reply = await ReadAsync<TPage>(address, cancellationToken).ConfigureAwait(false);
+            ListPage<TItem> page = split(reply);
             next = page.Next;
             yield return page;
         } while (next is not null);
@@ -320,9 +324,12 @@ internal sealed partial class ServiceCaller : IDisposable
         try
         {
             using Turn? turn = await _queue.EnterAsync(call, retryTimeout, stop.Token).ConfigureAwait(false);
-            return turn is null
-                ? new CallResult(0, _queue.Unavailable, [])
-                : await SendWithRetriesAsync(call, turn, retryTimeout, stop.Token).ConfigureAwait(false);
+            if (turn is null)
+            {
+                return new CallResult(0, _queue.Unavailable, []);
+            }
+
+            return await SendWithRetriesAsync(call, turn, retryTimeout, stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {
@@ -365,7 +372,11 @@ internal sealed partial class ServiceCaller : IDisposable
 
             // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
             bool wasCutShort = result.HasTimedOut && maxSilence < MaxSilence;
-            reported = wasCutShort || (result.IsOutOfFiles && mayHaveBeenApplied) ? reported ?? result : result;
+            bool wouldHideCause = wasCutShort || (result.IsOutOfFiles && mayHaveBeenApplied);
+            if (reported is null || !wouldHideCause)
+            {
+                reported = result;
+            }
 
             // A store stays full for long, and the retries would keep a slot from the calls that still work.
             bool mustOutlastFullStore = call.EndsLease || mayHaveBeenApplied || retryTimeout == Durations.Forever;
@@ -374,9 +385,18 @@ internal sealed partial class ServiceCaller : IDisposable
                 break;
             }
 
-            instanceFailures += result.IsInstanceUnavailable ? 1 : 0;
+            if (result.IsInstanceUnavailable)
+            {
+                instanceFailures++;
+            }
+
+            if (!result.IsTransient)
+            {
+                break;
+            }
+
             bool hasUntriedInstance = result.IsInstanceUnavailable && instanceFailures % _instances.Count != 0;
-            if (!result.IsTransient || schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
+            if (schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
             {
                 break;
             }
@@ -575,7 +595,12 @@ internal sealed partial class ServiceCaller : IDisposable
     {
         long last = Volatile.Read(ref _warnedAt);
         bool isDue = last == 0 || _clock.GetElapsedTime(last) >= s_warningInterval;
-        if (isDue && Interlocked.CompareExchange(ref _warnedAt, _clock.GetTimestamp(), last) == last)
+        if (!isDue)
+        {
+            return;
+        }
+
+        if (Interlocked.CompareExchange(ref _warnedAt, _clock.GetTimestamp(), last) == last)
         {
             Log.Retrying(_logger, problem.Detail, howLong);
         }

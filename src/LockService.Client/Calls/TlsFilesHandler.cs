@@ -42,7 +42,13 @@ internal sealed class TlsFilesHandler : HttpMessageHandler
     {
         HttpMessageInvoker pool = _pool.Get(mustRead: false);
         HttpResponseMessage response = await pool.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        if (response.StatusCode != HttpStatusCode.Unauthorized || _pool.Get(mustRead: true) == pool)
+        if (response.StatusCode != HttpStatusCode.Unauthorized)
+        {
+            return response;
+        }
+
+        HttpMessageInvoker reloaded = _pool.Get(mustRead: true);
+        if (reloaded == pool)
         {
             return response;
         }

@@ -26,9 +26,12 @@ internal sealed partial class LeaseClock : TimeProvider
             return base.GetTimestamp();
         }
 
-        return GetTime(clock, out TimeSpec time) == 0
-            ? (time.Seconds * 1_000_000_000L) + time.Nanoseconds
-            : throw new InvalidOperationException($"The clock cannot be read: error {Marshal.GetLastPInvokeError()}.");
+        if (GetTime(clock, out TimeSpec time) != 0)
+        {
+            throw new InvalidOperationException($"The clock cannot be read: error {Marshal.GetLastPInvokeError()}.");
+        }
+
+        return (time.Seconds * 1_000_000_000L) + time.Nanoseconds;
     }
 
     [LibraryImport("libc", EntryPoint = "clock_gettime", SetLastError = true)]

@@ -183,13 +183,20 @@ internal sealed partial class LeaseService : IAsyncDisposable
                     throw TtlTooShort(options.Ttl);
                 }
             }
+            else if (isTry && s_timeoutCodes.Contains(result.Problem.Code))
+            {
+                return null;
+            }
             else if (result.Problem.Code != ErrorCodes.LeaseLost)
             {
                 // LeaseLost is not final: an earlier attempt was granted, and that lease expired before the retry arrived.
-                return isTry && s_timeoutCodes.Contains(result.Problem.Code) ? null : throw new LockServiceException(result.Problem);
+                throw new LockServiceException(result.Problem);
             }
 
-            wait = isUnlimited ? wait : Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
+            if (!isUnlimited)
+            {
+                wait = Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
+            }
         }
 
         Task<CallResult> SendAsync()
@@ -241,9 +248,15 @@ internal sealed partial class LeaseService : IAsyncDisposable
     }
 
     /// <summary>Returns the lease of one of this client's handles or messages, or null.</summary>
-    internal HeldLease? Find(string leaseId) =>
-        Messages.GetValueOrDefault(leaseId)
-        ?? (_renewals.FindHolder(leaseId) is LeaseHandle handle ? new(handle.Lease, handle.Forget) : null);
+    internal HeldLease? Find(string leaseId)
+    {
+        if (Messages.TryGetValue(leaseId, out HeldLease? message))
+        {
+            return message;
+        }
+
+        return _renewals.FindHolder(leaseId) is LeaseHandle handle ? new(handle.Lease, handle.Forget) : null;
+    }
 
     /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
     internal async Task ReleaseAsync(Lease lease)

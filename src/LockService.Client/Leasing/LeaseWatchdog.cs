@@ -31,7 +31,8 @@ internal static class LeaseWatchdog
             }
 
             Cancel(lease);
-            var check = new Check(Now + delay, ++s_count, lease);
+            s_count++;
+            var check = new Check(Now + delay, s_count, lease);
             s_byLease.Add(lease, check);
             s_byTime.Add(check);
             if (s_byTime.Min == check)
@@ -56,7 +57,8 @@ internal static class LeaseWatchdog
     {
         while (true)
         {
-            WaitForNextDue().Watch();
+            Lease due = WaitForNextDue();
+            due.Watch();
         }
     }
 

@@ -87,7 +87,8 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            if (_held.Remove(lease) && _held.Count == 0)
+            bool wasRemoved = _held.Remove(lease);
+            if (wasRemoved && _held.Count == 0)
             {
                 SetTimer();
             }
@@ -184,7 +185,11 @@ internal sealed partial class Renewals(
     private int RemoveAll(Func<Entry, bool> match)
     {
         Entry[] matches = [.. _held.Values.Where(match)];
-        Array.ForEach(matches, entry => _held.Remove(entry.Lease));
+        foreach (Entry entry in matches)
+        {
+            _held.Remove(entry.Lease);
+        }
+
         return matches.Length;
     }
 

@@ -27,7 +27,12 @@ internal sealed class RevokedLeases(EventStream events, Renewals renewals, TimeP
     /// <summary>Starts watching, unless the stream is already being watched.</summary>
     internal void Listen()
     {
-        if (Volatile.Read(ref _isListening) == 0 && Interlocked.Exchange(ref _isListening, 1) == 0)
+        if (Volatile.Read(ref _isListening) != 0)
+        {
+            return;
+        }
+
+        if (Interlocked.Exchange(ref _isListening, 1) == 0)
         {
             _ = Background.Run(ListenAsync);
         }

@@ -23,14 +23,25 @@ internal sealed class WaitGroup
     }
 
     /// <summary>Like <see cref="Add"/>, and makes the calling async method and all that it starts a part of the operation.</summary>
-    internal IDisposable Enter() => _entered.Value = (Operation)Add();
+    internal IDisposable Enter()
+    {
+        var operation = (Operation)Add();
+        _entered.Value = operation;
+        return operation;
+    }
 
     /// <summary>Completes when no operation is running.</summary>
     internal Task WhenIdle()
     {
         lock (_gate)
         {
-            return _count == 0 ? Task.CompletedTask : (_idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            if (_count == 0)
+            {
+                return Task.CompletedTask;
+            }
+
+            _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _idle.Task;
         }
     }
 
@@ -42,7 +53,13 @@ internal sealed class WaitGroup
         {
             lock (group._gate)
             {
-                if (!HasEnded && --group._count == 0)
+                if (HasEnded)
+                {
+                    return;
+                }
+
+                group._count--;
+                if (group._count == 0)
                 {
                     group._idle?.SetResult();
                     group._idle = null;

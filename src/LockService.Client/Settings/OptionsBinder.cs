@@ -46,8 +46,15 @@ internal static class OptionsBinder
 
         return [.. LockServiceOptions.SplitUrls(setting.Value).Select(Parse)];
 
-        Uri Parse(string text) =>
-            Uri.TryCreate(text, UriKind.Absolute, out Uri? url) ? url : throw Invalid(setting, "a URL such as http://locks:8080");
+        Uri Parse(string text)
+        {
+            if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url))
+            {
+                throw Invalid(setting, "a URL such as http://locks:8080");
+            }
+
+            return url;
+        }
     }
 
     private static TimeSpan? DurationIn(IConfigurationSection setting)
@@ -57,9 +64,12 @@ internal static class OptionsBinder
             return null;
         }
 
-        return TimeSpan.TryParse(setting.Value, CultureInfo.InvariantCulture, out TimeSpan duration)
-            ? duration
-            : throw Invalid(setting, "a duration such as 00:00:30");
+        if (!TimeSpan.TryParse(setting.Value, CultureInfo.InvariantCulture, out TimeSpan duration))
+        {
+            throw Invalid(setting, "a duration such as 00:00:30");
+        }
+
+        return duration;
     }
 
     private static OptionsValidationException Invalid(IConfigurationSection setting, string expected) =>

@@ -56,13 +56,15 @@ internal sealed class ServiceConfigurationProvider(
 
         try
         {
-            Apply(await ReadAsync(limit.Token).ConfigureAwait(false));
+            Dictionary<string, string?> values = await ReadAsync(limit.Token).ConfigureAwait(false);
+            Apply(values);
         }
         catch (Exception e) when (canStartOffline && (e is LockServiceException { IsTransient: true } || limit.IsCancellationRequested))
         {
-            if (!_isLoaded && cache?.Read() is { } values)
+            if (!_isLoaded)
             {
-                Data = values;
+                Dictionary<string, string?>? cached = cache?.Read();
+                Data = cached ?? Data;
             }
 
             Report(new TimeoutException($"The service is unavailable. Continuing with {Data.Count} cached values until it returns.", e));
@@ -83,7 +85,9 @@ internal sealed class ServiceConfigurationProvider(
                 );
                 await foreach (SseItem<byte[]> _ in events.ConfigureAwait(false))
                 {
-                    if (Apply(await ReadAsync(stop).ConfigureAwait(false)))
+                    Dictionary<string, string?> values = await ReadAsync(stop).ConfigureAwait(false);
+                    bool hasChanged = Apply(values);
+                    if (hasChanged)
                     {
                         OnReload();
                     }

@@ -48,7 +48,12 @@ internal static class MessageJson
         return json =>
         {
             T? body = JsonSerializer.Deserialize(json.Utf8.Span, type);
-            return body is not null || acceptsNull ? body! : throw new JsonException($"The body is null, but must be a {typeof(T).Name}.");
+            if (body is null && !acceptsNull)
+            {
+                throw new JsonException($"The body is null, but must be a {typeof(T).Name}.");
+            }
+
+            return body!;
         };
     }
 

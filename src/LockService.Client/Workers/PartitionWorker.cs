@@ -31,7 +31,8 @@ internal sealed class PartitionWorker(
                 foreach (AssignedPartition partition in next.Assigned.Where(partition => !_running.ContainsKey(partition)))
                 {
                     var end = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
-                    _running.Add(partition, (Task.Run(() => WorkAsync(partition, stop, end.Token), CancellationToken.None), end));
+                    var running = Task.Run(() => WorkAsync(partition, stop, end.Token), CancellationToken.None);
+                    _running.Add(partition, (running, end));
                 }
 
                 released = next.Revoked;

@@ -66,18 +66,22 @@ internal sealed partial class QueueConsumer(
             {
                 await slots.WaitAsync(cancellationToken).ConfigureAwait(false);
                 int reserved = 1;
-                while (reserved < DequeueRequest.MaxMessages && slots.Wait(0, CancellationToken.None))
+                while (reserved < DequeueRequest.MaxMessages)
                 {
+                    if (!slots.Wait(0, CancellationToken.None))
+                    {
+                        break;
+                    }
+
                     reserved++;
                 }
 
                 try
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    foreach (
-                        (MessageReply message, Lease lease) in await DequeueAsync(reserved, cancellationToken, giveUp.Token)
-                            .ConfigureAwait(false)
-                    )
+                    IReadOnlyList<(MessageReply, Lease)> deliveries = await DequeueAsync(reserved, cancellationToken, giveUp.Token)
+                        .ConfigureAwait(false);
+                    foreach ((MessageReply message, Lease lease) in deliveries)
                     {
                         reserved--;
                         leases.BeginHold(lease, () => Log.Lost(logger, message.MessageId, lease.Resource));
@@ -171,13 +175,13 @@ internal sealed partial class QueueConsumer(
     {
         try
         {
-            return (await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false))
-                .Read<DequeueReply>()
-                .Messages;
+            CallResult result = await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false);
+            return result.Read<DequeueReply>().Messages;
         }
         catch (Exception e) when (MayHaveBeenInterrupted(e))
         {
-            return (await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false))?.Read<DequeueReply>().Messages ?? [];
+            CallResult? applied = await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false);
+            return applied?.Read<DequeueReply>().Messages ?? [];
         }
     }
 
@@ -206,7 +210,12 @@ internal sealed partial class QueueConsumer(
                 .SetTag("messaging.destination.name", span.GetTagItem(ClientTelemetry.NameTag))
                 .SetTag("messaging.message.id", message.MessageId);
             bool mayStart = !stopping.IsCancellationRequested && !leases.StopConsumers.IsCancellationRequested && lease.IsHeld;
-            Failure? failure = mayStart ? await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false) : s_unstarted;
+            Failure? failure = s_unstarted;
+            if (mayStart)
+            {
+                failure = await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false);
+            }
+
             if (failure is { Outcome: not NackOutcome.Released })
             {
                 span?.SetStatus(ActivityStatusCode.Error, failure.Reason);
@@ -318,11 +327,11 @@ internal sealed partial class QueueConsumer(
         return Call.EndLease($"{path}/nack", request);
     }
 
-    private async Task<IReadOnlyDictionary<string, TimeSpan?>> ExtendAsync(
-        string[] ids,
-        long resendAt,
-        CancellationToken cancellationToken
-    ) => ExtendedBy(await leases.Calls.SendOnceAsync(Extend(ids), resendAt, cancellationToken).ConfigureAwait(false), ids);
+    private async Task<IReadOnlyDictionary<string, TimeSpan?>> ExtendAsync(string[] ids, long resendAt, CancellationToken cancellationToken)
+    {
+        CallResult result = await leases.Calls.SendOnceAsync(Extend(ids), resendAt, cancellationToken).ConfigureAwait(false);
+        return ExtendedBy(result, ids);
+    }
 
     private Call Extend(string[] ids)
     {
