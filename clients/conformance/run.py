@@ -219,6 +219,8 @@ def main() -> int:
     options.add_argument("--lanes", type=int, default=10, help="the number of scenarios that run concurrently")
     options.add_argument("driver", nargs=argparse.REMAINDER, help="the command that starts the client's driver")
     given = options.parse_args()
+    # Each thread that waits for the interpreter lock wakes at this interval. At the default of 5 ms, a burst's threads starve each other.
+    sys.setswitchinterval(1)
     table = json.loads(Path(__file__).with_name("scenarios.json").read_text("utf-8"))
     chosen = [one for one in table if given.only in one["name"]]
     local = threading.local()
