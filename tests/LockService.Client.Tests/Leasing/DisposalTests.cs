@@ -137,7 +137,7 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
         };
         var client = new FakeTimeClient(new LockServiceOptions { Handler = down });
         using var stop = new CancellationTokenSource();
-        _ = client.Queues.ConsumeAsync(_name, (_, _) => stop.CancelAsync(), new() { ShutdownTimeout = s_ttl }, stop.Token);
+        _ = client.Queues.ConsumeAsync(_name, (_, _) => stop.CancelAsync(), new() { Lease = s_ttl, ShutdownTimeout = s_ttl }, stop.Token);
         await Eventually.TrueAsync("the ack is sent", () => down.Addresses.Count > 1);
         Task disposing = client.DisposeAsync().AsTask();
 
