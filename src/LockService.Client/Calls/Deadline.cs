@@ -18,9 +18,8 @@ internal sealed class Deadline(TimeProvider clock, Func<TimeSpan> getRemaining)
     {
         while (!task.IsCompleted && !HasPassed && !cancellationToken.IsCancellationRequested)
         {
-            // WaitAsync's own timeout would capture a stack trace for its exception, and thousands of calls can time out together.
-            using var timeout = new CancellationTokenSource(Durations.Min(Durations.Max(Remaining, s_minTimer), s_maxTimer), clock);
-            await task.WaitAsync(timeout.Token).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            TimeSpan timeout = Durations.Min(Durations.Max(Remaining, s_minTimer), s_maxTimer);
+            await task.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

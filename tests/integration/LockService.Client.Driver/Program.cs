@@ -13,7 +13,7 @@ LockServiceClient client = null!;
 WarningLog log = null!;
 ConcurrentDictionary<string, LeaseHandle> held = [];
 ConcurrentQueue<LeaseHandle> handles = [];
-Dictionary<string, Task<JsonObject>[]> spawned = [];
+Dictionary<string, Task<JsonObject[]>> spawned = [];
 Dictionary<string, BackgroundWork> started = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
@@ -79,10 +79,11 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
             await started[name].FinishAsync();
             return [];
         case "spawn":
-            spawned[(string)step["id"]!] = [.. Enumerable.Range(0, (int)step["count"]!).Select(Spawn)];
+            IEnumerable<int> numbers = Enumerable.Range(0, (int)step["count"]!);
+            spawned[(string)step["id"]!] = Task.Run(() => Task.WhenAll(numbers.Select(Spawn)), CancellationToken.None);
             return [];
         case "join":
-            JsonObject[] results = await Task.WhenAll(spawned[(string)step["id"]!]);
+            JsonObject[] results = await spawned[(string)step["id"]!];
             JsonObject outcomes = [];
             foreach ((string outcome, int count) in results.CountBy(result => (string?)result["error"] ?? "ok"))
             {
