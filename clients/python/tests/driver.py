@@ -11,20 +11,43 @@ import signal
 import sys
 import threading
 import time
+from collections import Counter
+from collections.abc import Awaitable, Coroutine
+from concurrent.futures import Future
 from typing import Any
 
-from lockservice import AsyncClient, Client, Message, RejectMessage, ReleaseMessage, ServiceError
+from lockservice import AsyncClient, Client, LeaseLost, Message, RejectMessage, ReleaseMessage, ServiceError
 
 USE_ASYNCIO = "--asyncio" in sys.argv
 leases: dict[str, Any] = {}
 workers: dict[str, tuple[threading.Event, asyncio.Task[None]]] = {}
+spawned: dict[str, list[asyncio.Future[Any]]] = {}
+consumers: list[asyncio.Future[Any]] = []
+sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
 
 
 async def result(value: Any) -> Any:
     return await value if inspect.isawaitable(value) else value
 
 
-async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
+def run_blocking(steps: Coroutine[Any, Any, Any]) -> Any:
+    """Runs steps of ``Client``, which never suspend. An event loop for each thread would use up the open files."""
+    try:
+        steps.send(None)
+    except StopIteration as end:
+        return end.value
+    raise AssertionError("This step needs the main thread.")
+
+
+def in_background(steps: Awaitable[Any]) -> asyncio.Future[Any]:
+    if USE_ASYNCIO:
+        return asyncio.create_task(answer_of(steps))
+    answer: Future[Any] = Future()
+    threading.Thread(target=lambda: answer.set_result(run_blocking(answer_of(steps))), daemon=True).start()
+    return asyncio.wrap_future(answer)
+
+
+async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa: PLR0915
     name = step.get("name", "")
     wait = math.inf if step.get("waitForever") else step.get("waitMs", 0) / 1000
     times = {"ttl": step.get("ttlMs", 30000) / 1000, "wait": wait}
@@ -32,11 +55,23 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
         case "close":
             await result(client.close())
         case "lock":
-            return keep(name, await result(client.lock(name, **times).acquire()))
+            return await hold(step, client.lock(name, mode=step.get("mode", "exclusive"), **times).acquire())
         case "semaphore":
-            return keep(name, await result(client.semaphore(name, permits=step.get("permits", 1), **times).acquire()))
+            return await hold(step, client.semaphore(name, permits=step.get("permits", 1), **times).acquire())
         case "campaign":
-            return keep(name, await result(client.election(name, **times).campaign()))
+            return await hold(step, client.election(name, **times).campaign())
+        case "once":
+            turn = await result(client.once(name, **times).acquire())
+            if turn.is_loader:
+                await result(sleep(step.get("busyMs", 0) / 1000))
+                await result(turn.publish(1))
+            return {"value": turn.value}
+        case "spawn":
+            names = [step["step"]["name"].replace("{i}", str(number)) for number in range(step["count"])]
+            spawned[step["id"]] = [in_background(execute(client, {**step["step"], "name": one})) for one in names]
+        case "join":
+            answers = await asyncio.gather(*spawned.pop(step["id"]))
+            return {"outcomes": Counter(answer.get("error", "ok") for answer in answers)}
         case "start":
             await start(client, step["under"], name, times["ttl"])
         case "finish":
@@ -48,6 +83,10 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             return {"held": lease.is_held, "lost": lease.lost.is_set(), "remainingMs": lease.remaining * 1000}
         case "lost":
             await result(leases[name].lost.wait())
+            try:
+                leases[name].check()
+            except LeaseLost as error:
+                return {"message": str(error)}
         case "release":
             await result(leases[name].release())
         case "transact":
@@ -56,7 +95,7 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
         case "increment":
             return {"value": await result(client.counter(name).increment(step.get("by", 1)))}
         case "counter":
-            return {"value": (await result(client.counter(name).get())).value}
+            return {"value": (await result(client.counter(name).get(at_least=step.get("atLeast"), wait=wait))).value}
         case "put":
             await result(client.config(step["key"]).put(step["value"], etag=step.get("etag")))
         case "get":
@@ -65,6 +104,10 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             options = {"group_id": step.get("groupId"), "deduplication_key": step.get("deduplicationKey")}
             sent = client.queue(name).enqueue(step["body"], traceparent=step.get("traceparent"), **options)
             return {"duplicate": (await result(sent)).duplicate}
+        case "dequeue":
+            return {"count": len(await result(client.queue(name).dequeue(wait=wait)))}
+        case "consume":
+            await start_consumer(client, step)
         case "ack":
             (message,) = await result(client.queue(name).dequeue())
             await result(client.queue(name).ack(message))
@@ -78,8 +121,13 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
     return {}
 
 
-def keep(name: str, lease: Any) -> dict[str, Any]:
-    leases[name] = lease
+async def hold(step: dict[str, Any], acquiring: Any) -> dict[str, Any]:
+    lease = await result(acquiring)
+    if "holdMs" in step:
+        await result(sleep(step["holdMs"] / 1000))
+        await result(lease.release())
+    else:
+        leases[step["name"]] = lease
     return {"fencingToken": lease.fencing_token}
 
 
@@ -115,11 +163,33 @@ async def start(client: Any, under: str, name: str, ttl: float) -> None:
     await asyncio.to_thread(started.wait)
 
 
+async def start_consumer(client: Any, step: dict[str, Any]) -> None:
+    started = threading.Event()
+
+    async def handle(message: Message) -> None:
+        started.set()
+        for inner in step.get("steps", []):
+            await execute(client, inner)
+        if step.get("hang"):
+            cancelled: Any = asyncio.Event() if USE_ASYNCIO else message.lost
+            await result(cancelled.wait())
+
+    def handle_blocking(message: Message) -> None:
+        run_blocking(handle(message))
+
+    async def run() -> None:
+        handler = handle if USE_ASYNCIO else handle_blocking
+        timeout = step.get("shutdownTimeoutMs", 20000) / 1000
+        await result(client.queue(step["name"]).consume(handler, shutdown_timeout=timeout))
+
+    consumers.append(in_background(run()))
+    await asyncio.to_thread(started.wait)
+
+
 async def consume(client: Any, step: dict[str, Any]) -> dict[str, Any]:
     bodies: list[Any] = []
     last: dict[str, Any] = {}
     stop: Any = asyncio.Event() if USE_ASYNCIO else threading.Event()
-    sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
 
     def handle(message: Message) -> Any:
         bodies.append(message.body)
@@ -161,26 +231,34 @@ async def execute_cancellable(client: Any, step: dict[str, Any]) -> dict[str, An
         signal.setitimer(signal.ITIMER_REAL, 0)
 
 
+async def answer_of(steps: Awaitable[Any]) -> Any:
+    try:
+        return await steps
+    except ServiceError as error:
+        answer: dict[str, Any] = {"error": type(error).__name__, "code": error.code, "message": str(error)}
+        if error.retry_after is not None:
+            answer["retryAfterMs"] = error.retry_after * 1000
+        return answer
+    except Exception as error:
+        return {"error": type(error).__name__}
+
+
 async def main() -> None:
     signal.signal(signal.SIGALRM, signal.default_int_handler)
     client_type: Any = AsyncClient if USE_ASYNCIO else Client
     client = None
+
+    async def run(step: dict[str, Any]) -> dict[str, Any]:
+        nonlocal client
+        if step["do"] != "open":
+            return await execute_cancellable(client, step)
+        timeout = step.get("retryTimeoutMs", 30000) / 1000
+        key, key_file, owner = step.get("key"), step.get("keyFile"), step.get("owner")
+        client = client_type(step["urls"], key=key, key_file=key_file, owner=owner, retry_timeout=timeout)
+        return {}
+
     while line := await asyncio.to_thread(sys.stdin.readline):
-        step = json.loads(line)
-        answer: dict[str, Any] = {}
-        try:
-            if step["do"] == "open":
-                timeout = step.get("retryTimeoutMs", 30000) / 1000
-                key, key_file, owner = step.get("key"), step.get("keyFile"), step.get("owner")
-                client = client_type(step["urls"], key=key, key_file=key_file, owner=owner, retry_timeout=timeout)
-            else:
-                answer = await execute_cancellable(client, step)
-        except ServiceError as error:
-            answer = {"error": type(error).__name__, "code": error.code, "message": str(error)}
-            if error.retry_after is not None:
-                answer["retryAfterMs"] = error.retry_after * 1000
-        except Exception as error:
-            answer = {"error": type(error).__name__}
+        answer = await answer_of(run(json.loads(line)))
         print(json.dumps(answer), flush=True)
 
 

@@ -1,7 +1,6 @@
 """More calls at once than the process can open files."""
 
 import asyncio
-import math
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -18,7 +17,7 @@ from .support import TIMEOUT, FaultyProxy, async_test, eventually, run_program
     [
         ("await queue.enqueue(n); await queue.ack(*await queue.dequeue())", 300, 256),
         ("await client.with_lock(f'burst/{n}', lambda lease: lease.renew(), ttl=600)", 300, 256),
-        ("await client.with_lock(f'burst/{n}', repr, ttl=600, wait=60)", 600, 512),
+        ("await client.with_lock(f'burst/{n}', repr, ttl=600, wait=60)", 600, 256),
     ],
     ids=["messages", "locks", "waits"],
 )
@@ -26,8 +25,6 @@ def test_burst_leaves_files_for_the_application(service: LocalService, call: str
     program = f"""
         import asyncio, os, resource, lockservice
         resource.setrlimit(resource.RLIMIT_NOFILE, ({files}, {files}))
-        # On a slow machine, heartbeats and the retry timeout would admit more waits.
-        lockservice._http.retry.Retry.on_heartbeat = lambda _: None
         client = lockservice.AsyncClient(retry_timeout=600)
         queue = client.queue("burst")
 
@@ -102,16 +99,6 @@ async def test_queued_calls_fail_with_the_running_ones_in_an_outage() -> None:
     errors = await asyncio.gather(*(counter.increment() for _ in range(200)), return_exceptions=True)
     assert all(isinstance(error, Unavailable) for error in errors)
     assert all("Nothing was sent" in str(error) for error in errors[64:])
-
-
-def test_long_wait_does_not_block_later_waits(
-    client: Client, service: LocalService, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("lockservice._http.transport.MAX_NEW_WAITS", 1)
-    with client.lock("paced"), ThreadPoolExecutor(2) as threads, Client(service.url) as waiting:
-        for _ in range(2):
-            threads.submit(waiting.lock("paced", wait=math.inf).acquire)
-        eventually(lambda: client.lock("paced").get().queue_length == 2)
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])

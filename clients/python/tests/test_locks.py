@@ -96,7 +96,7 @@ def test_force_release_is_noticed_long_before_the_next_renewal(
     lease = client.lock("revoked", ttl=3600).acquire()
     client.lock("revoked").force_release(reason="a test")
     assert lease.lost.wait(TIMEOUT)
-    eventually(lambda: "The lease on 'revoked' was lost" in caplog.text)
+    eventually(lambda: "The lease on locks/revoked was lost" in caplog.text)
     with pytest.raises(LeaseLost):
         lease.check()
 

@@ -156,3 +156,21 @@ def test_event_stream_starts_with_resync_and_reports_changes(client: Client) -> 
     assert next(events).type == "resync"
     with client.lock("watched"):
         assert next(events).type == "acquired"
+
+
+@pytest.mark.parametrize("kind", ["elections", "queues"])
+def test_loss_that_a_request_finds_is_named_and_logged_once(
+    client: Client, caplog: pytest.LogCaptureFixture, kind: str
+) -> None:
+    election, queue = client.election("found-lost", ttl=3600), client.queue("found-lost")
+    with pytest.raises(LeaseLost, match=f"{kind}/found-lost"):
+        if kind == "elections":
+            with election as leadership:
+                election.depose()
+                leadership.proclaim(1)
+        else:
+            queue.enqueue("x")
+            [message] = queue.dequeue()
+            queue.remove_message(message.message_id, force=True)
+            queue.ack(message)
+    eventually(lambda: caplog.text.count(f"{kind}/found-lost was lost") == 1)

@@ -54,6 +54,7 @@ def fake(monkeypatch: pytest.MonkeyPatch) -> FakeService:
     monkeypatch.setattr(CancelToken, "sleep", fake.sleep)
     monkeypatch.setattr(Connection, "open", lambda connection, *_: fake.open(connection))
     monkeypatch.setattr("httpx.HTTPTransport.__init__", lambda *_, **__: None)
+    monkeypatch.setattr("lockservice._http.connection.limit_connects", lambda _: None)
     monkeypatch.setattr(Connection, "close", lambda _: None)
     return fake
 

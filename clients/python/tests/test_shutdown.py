@@ -124,10 +124,10 @@ async def test_close_completes_the_ack_of_a_finished_handler(client: Client, ser
     assert not queue.messages()
 
 
-def test_close_stops_a_handler_and_waits_until_its_message_is_returned(
+def test_close_stops_an_overdue_handler_and_waits_until_its_message_is_returned(
     client: Client, service: LocalService, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr("lockservice._leases.manager._CLOSE_TIMEOUT", TIMEOUT)
+    monkeypatch.setattr("lockservice._sync.consumer.CANCELLATION_TIME", TIMEOUT)
     queue, started = client.queue("closed-under-handler"), threading.Event()
     queue.enqueue("x")
 
@@ -137,10 +137,10 @@ def test_close_stops_a_handler_and_waits_until_its_message_is_returned(
 
     with ThreadPoolExecutor() as threads:
         with Client(service.url) as closing:
-            threads.submit(closing.queue(queue.name).consume, handle, lease=3600)
+            threads.submit(closing.queue(queue.name).consume, handle, lease=3600, shutdown_timeout=0.1)
             assert started.wait(TIMEOUT)
         assert queue.get().ready == 1
-    assert queue.name not in caplog.text
+    assert "lost" not in caplog.text
 
 
 @async_test
@@ -201,3 +201,71 @@ async def test_shutdown_counts_only_the_deliveries_that_were_started(client: Cli
     async with AsyncClient(service.url) as consumer:
         await consumer.queue(queue.name).consume(handle, concurrency=2, lease=3600, shutdown_timeout=0, stop=stop)
     assert {message.body: message.delivery_count for message in queue.messages()} == {"started": 1, "unstarted": 0}
+
+
+@pytest.mark.parametrize(
+    ("shutdown_timeout", "work", "left"), [(3600, "client.locks()", 0), (0, "message.lost.wait()", 1)]
+)
+def test_signal_handler_on_the_thread_of_a_consumer_waits_for_its_handler(
+    service: LocalService, shutdown_timeout: int, work: str, left: int
+) -> None:
+    program = f"""
+        import signal, sys, threading, time, lockservice
+        lockservice._sync.deliveries.CANCELLATION_TIME = 3600
+        client, queue = lockservice.Client(), lockservice.Client().queue("signalled-consumer-{left}")
+        queue.enqueue("x")
+        signalled = threading.Event()
+
+        def on_signal(*_):
+            if not signalled.is_set():
+                signalled.set()
+                client.close()
+                print(len(queue.messages()), queue.get().ready)
+                sys.exit()
+
+        def handle(message):
+            # Python misses a signal that arrives just before its thread blocks.
+            while not client._session.consumers.closing.is_cancelled:
+                signal.pthread_kill(threading.main_thread().ident, signal.SIGTERM)
+                time.sleep(0.1)
+            {work}
+
+        signal.signal(signal.SIGTERM, on_signal)
+        client.queue(queue.name).consume(handle, lease=3600, shutdown_timeout={shutdown_timeout})
+    """
+    assert run_program(service.url, program) == (0, f"{left} {left}\n")
+
+
+@async_test
+async def test_handler_can_close_the_client_from_a_task_of_its_own(client: Client, service: LocalService) -> None:
+    queue, closing = client.queue("closed-from-task"), AsyncClient(service.url)
+    queue.enqueue("x")
+
+    async def handle(message: Message) -> None:
+        await asyncio.create_task(closing.close())
+
+    with pytest.raises(RuntimeError, match="closed"):
+        await closing.queue(queue.name).consume(handle, concurrency=2, lease=3600, shutdown_timeout=3600)
+    assert not queue.messages()
+
+
+@async_test
+async def test_no_consumer_starts_while_the_client_is_closing(client: Client, service: LocalService) -> None:
+    closing, started, may_finish = AsyncClient(service.url), asyncio.Event(), asyncio.Event()
+    queue = closing.queue("closing")
+    await queue.enqueue("x")
+
+    async def handle(message: Message) -> None:
+        started.set()
+        await may_finish.wait()
+
+    consumer = asyncio.create_task(queue.consume(handle, lease=3600, shutdown_timeout=3600))
+    await started.wait()
+    close = asyncio.create_task(closing.close())
+    await queue.get()
+    with pytest.raises(RuntimeError, match="closed"):
+        await queue.consume(handle)
+    may_finish.set()
+    await close
+    assert isinstance(consumer.exception(), RuntimeError)
+    assert not client.queue(queue.name).messages()

@@ -154,7 +154,7 @@ def test_unlimited_waits_survive_an_outage_and_log_it(
     max_wait: float,
     outage: float,
 ) -> None:
-    monkeypatch.setattr("lockservice._sync.session.MAX_WAIT", max_wait)
+    monkeypatch.setattr("lockservice._sync.waits.MAX_WAIT", max_wait)
     name, proxy.is_down = f"outage-{outage}", True
     with ThreadPoolExecutor(20) as threads, Client(proxy.url, retry_timeout=retry_timeout) as waiting:
         calls = [threads.submit(call) for call in unlimited_waits(waiting, name)]
@@ -169,7 +169,7 @@ def test_unlimited_waits_survive_an_outage_and_log_it(
 def test_wait_beyond_the_limit_of_one_request_continues_with_further_requests(
     client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("lockservice._sync.session.MAX_WAIT", 0.1)
+    monkeypatch.setattr("lockservice._sync.waits.MAX_WAIT", 0.1)
     name = "sliced"
     client.counter(name).set(0)
     holders: list[Any] = [client.lock(name), client.semaphore(name, limit=1), client.once(name)]

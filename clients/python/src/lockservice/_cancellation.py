@@ -8,6 +8,8 @@ import threading
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 
+from ._background import start_thread
+
 _STOP_POLL_INTERVAL = 0.1
 
 
@@ -66,7 +68,7 @@ class CancelToken:
                     return
 
         if stop is not None:
-            threading.Thread(target=watch, args=(stop,), name="lockservice-stop", daemon=True).start()
+            start_thread("stop", watch, stop)
         try:
             yield
         finally:
@@ -88,3 +90,8 @@ _current: ContextVar[CancelToken | None] = ContextVar("lockservice_cancel_token"
 
 def current_token() -> CancelToken:
     return _current.get() or CancelToken()
+
+
+def leave_current_token() -> None:
+    """Exempts the remaining calls of the enclosing ``applied`` block from its token."""
+    _current.set(None)

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 _TRANSIENT_CODES = ("idempotency-in-progress", "overloaded", "quota-exceeded", "too-many-waiters")
+_STORE_FULL_RETRY_AFTER = 5.0
 
 
 class ServiceError(Exception):
@@ -38,7 +39,7 @@ class ServiceError(Exception):
 
     @property
     def is_transient(self) -> bool:
-        """Whether the cause is an outage or overload. The client has already retried such errors."""
+        """Whether the cause is an outage, overload or a full store, so that a later call may succeed."""
         return self.code in _TRANSIENT_CODES or is_instance_failure(self)
 
 
@@ -153,6 +154,12 @@ def is_instance_failure(error: ServiceError) -> bool:
     """Whether the error may be specific to one instance, so that another instance is worth trying."""
     is_from_proxy = error.status >= 300 and error.code == f"http-{error.status}"
     return is_from_proxy or error.code == "unreachable" or error.status in (502, 503, 504)
+
+
+def is_store_full(error: ServiceError) -> bool:
+    """Distinguishes a limit on storage from throttling, whose Retry-After is shorter. Nothing was applied."""
+    is_rejected = error.code == "quota-exceeded" and not isinstance(error, OutcomeUnknown)
+    return is_rejected and (error.retry_after or 0) >= _STORE_FULL_RETRY_AFTER
 
 
 def is_out_of_files(error: BaseException | None) -> bool:

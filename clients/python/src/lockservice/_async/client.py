@@ -48,7 +48,8 @@ class AsyncClient:
 
     Args:
         url: The base URL, which may have a path, or several instances to fail over between, as a list or separated by
-            commas. The default is ``LOCKSERVICE_URL``, or else ``http://127.0.0.1:8080``.
+            commas. They must belong to one installation. The default is ``LOCKSERVICE_URL``, or else
+            ``http://127.0.0.1:8080``.
         key: The API key or bearer token, or a function that returns the current token. The function is called before
             every request, on any thread or on the event loop, so it should cache the token. If neither ``key`` nor
             ``key_file`` is given, the client uses ``LOCKSERVICE_KEY``, or else ``LOCKSERVICE_KEY_FILE``.
@@ -106,12 +107,16 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
-        """Reports this process's leases as lost, and ends them. Pending and later calls raise ``RuntimeError``.
+        """Stops this process's consumers, and then reports its other leases as lost and ends them.
 
-        The lease of a ``with`` block, a function or a message handler is renewed until that work has ended, and is
-        released then. Other leases are released at once. This method waits up to 5 s for the work, and up to 20 s in
-        all for the releases, which then continue in the background. It does not wait if the work itself calls it, or a
-        signal handler that has interrupted the work or a release.
+        Running message handlers get their ``shutdown_timeout``, and can still use the client. After that, pending and
+        later calls raise ``RuntimeError``. If a handler calls this method, it waits for nothing, and each message is
+        settled as usual when its handler ends.
+
+        The lease of a ``with`` block or a function is renewed until that work has ended, and is released then. Other
+        leases are released at once. This method waits up to 5 s for the work, and up to 20 s in all for the releases,
+        which then continue in the background. It skips that wait if the work itself calls it, or a signal handler that
+        has interrupted the work or a release.
         """
         await self._session.close()
 

@@ -38,8 +38,9 @@ class AsyncConsumer:
         # Code that cancels all tasks, as asyncio.run does on exit, cancels the handlers without calling _drain. This
         # sentinel task detects that case: it is cancelled too, and it cancels _abort before any handler resumes.
         sentinel = asyncio.create_task(asyncio.wait_for(self._abort, None))
+        reporting_close = self._deliveries.client_closing.on_cancel(on_this_loop(self._interrupt.trigger))
         try:
-            with self._interrupt, on_stop(stop, self._interrupt.trigger):
+            with self._interrupt, reporting_close, on_stop(stop, self._interrupt.trigger):
                 while self._fatal is None and not (stop and stop.is_set()):
                     await self._fill_free_slots()
         finally:
@@ -52,10 +53,8 @@ class AsyncConsumer:
             raise self._fatal
 
     async def _fill_free_slots(self) -> None:
-        if len(self._running) >= self._concurrency and not self._deliveries.client_closed.is_cancelled:
-            closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-            with self._deliveries.client_closed.on_cancel(on_this_loop(closed.cancel)):
-                await asyncio.wait([closed, *self._running], return_when=asyncio.FIRST_COMPLETED)
+        if len(self._running) >= self._concurrency:
+            await asyncio.wait(self._running, return_when=asyncio.FIRST_COMPLETED)
             return
         for message in await self._deliveries.poll(self._concurrency - len(self._running)):
             task = asyncio.create_task(self._handle(message))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._clock import Duration
+from .._http.wait_queues import WaitKind
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import ElectionState
@@ -17,7 +18,8 @@ class AsyncLeadership(AsyncLease):
 
     async def proclaim(self, value: Any) -> None:
         """Replaces the JSON value that observers see for the leader."""
-        await self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
+        with self._state.detecting_loss():
+            await self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
 
 
 class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):
@@ -26,6 +28,7 @@ class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):
     _collection = "elections"
     _action = "campaign"
     _owner_field = "candidate"
+    _wait_kind = WaitKind.STANDING
     _timeout_code = "not-elected"
 
     async def campaign(self) -> AsyncLeadership:
@@ -38,7 +41,8 @@ class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):
         def has_new_leader(body: Any) -> bool:
             return body["leader"] is not None and (after is None or body["leader"]["term"] > after)
 
-        return parse(ElectionState, await self._get_when(wait, has_new_leader, ("not-found",), after=after))
+        body = await self._get_when(WaitKind.STANDING, wait, has_new_leader, ("not-found",), after=after)
+        return parse(ElectionState, body)
 
     async def depose(self, *, reason: str | None = None) -> None:
         """Revokes the current leader's lease. ``reason`` is recorded in the audit log."""

@@ -7,11 +7,13 @@ from typing import Any
 
 from .._clock import Duration, to_ms, wait_seconds
 from .._http.messages import Request, lease_request
+from .._http.wait_queues import WaitKind
 from .._json import fields, parse
 from .._leases.state import LeaseState
 from ..models import Assignment, GroupState, Partition
 from .lease import AsyncAcquirable, AsyncLease
 from .resource import AsyncObservable
+from .waits import WaitingCall
 
 
 class AsyncMembership(AsyncLease):
@@ -36,7 +38,9 @@ class AsyncMembership(AsyncLease):
 
         # The service may end the wait early so that the member calls again in time. Every response is therefore
         # returned to the caller, even if the generation has not changed.
-        response = await self._session.long_poll(build, wait_seconds(wait))
+        call = WaitingCall(WaitKind.STANDING, self._resource._path(), build)
+        with self._state.detecting_loss():
+            response = await self._session.waits.send(call, wait_seconds(wait))
         return parse(Assignment, response.json())
 
 
@@ -64,7 +68,8 @@ class AsyncGroup(AsyncAcquirable[AsyncMembership], AsyncObservable):
         def has_changed(body: Any) -> bool:
             return after is None or body["generation"] > after
 
-        body = await self._get_when(wait, has_changed, ("too-few-members",), members=members, after=after)
+        kind = WaitKind.CONDITION if after is None else WaitKind.STANDING
+        body = await self._get_when(kind, wait, has_changed, ("too-few-members",), members=members, after=after)
         return parse(GroupState, body)
 
     async def remove(self, member: str, *, reason: str | None = None) -> None:

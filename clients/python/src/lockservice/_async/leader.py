@@ -30,9 +30,9 @@ async def run_while_leader(
             except Exception as error:
                 if not leadership.lost.is_set() or leadership._state.is_inherited:
                     raise
-                unexpected = not isinstance(error, LeaseLost)
-                if not election._session.lease_manager.is_closed:
-                    _log.warning("Lost the leadership of %r, campaigning again.", election.name, exc_info=unexpected)
-                elif unexpected:
+                if isinstance(error, LeaseLost):
+                    continue
+                if election._session.lease_manager.is_closed:
                     raise
+                _log.warning("The former leader of %r failed, campaigning again.", election.name, exc_info=True)
     return None

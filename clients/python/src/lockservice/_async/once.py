@@ -9,7 +9,6 @@ from .._clock import Duration
 from .._http.messages import keyed_request
 from .._json import duration_fields
 from .._leases.state import LeaseState
-from ..errors import LeaseLost
 from .lease import AsyncAcquirable, AsyncLease
 from .resource import AsyncResource
 
@@ -36,13 +35,8 @@ class AsyncTurn(AsyncLease):
         self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
         request = replace(keyed_request("PUT", self._resource._path(), body), serves_leases=True)
-        with self._state.pending_release():
-            try:
-                await self._session.send(request)
-            except LeaseLost:
-                if self.is_held:
-                    self._state.lost.set()
-                raise
+        with self._state.pending_release(), self._state.detecting_loss():
+            await self._session.send(request)
             self._session.lease_manager.forget(self._state)
         self.value = value
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from .._clock import Duration, to_ms, to_seconds
-from .._http.messages import keyed_request
+from .._http.messages import Request, keyed_request
+from .._http.wait_queues import WaitKind
 from .._json import parse
 from ..models import RateLimitState
 from .resource import AsyncResource
 from .session import AsyncSession
+from .waits import WaitingCall
 
 
 class AsyncRateLimit(AsyncResource):
@@ -26,9 +28,14 @@ class AsyncRateLimit(AsyncResource):
 
     async def take(self, cost: int = 1, *, wait: Duration = 0) -> RateLimitState:
         """Takes ``cost``. Raises ``RateLimited`` if that is not possible within ``wait``, which is at most 100 s."""
-        seconds = to_seconds("wait", wait)
-        body = {**self._options, "cost": cost, "waitMs": to_ms(seconds)}
-        return parse(RateLimitState, await self._session.send(keyed_request("POST", self._path("take"), body, seconds)))
+        path = self._path("take")
+
+        def build(seconds: float) -> Request:
+            return keyed_request("POST", path, {**self._options, "cost": cost, "waitMs": to_ms(seconds)}, seconds)
+
+        call = WaitingCall(WaitKind.COMPETING, path, build)
+        response = await self._session.waits.send(call, to_seconds("wait", wait))
+        return parse(RateLimitState, response.json())
 
     async def give_back(self, cost: int = 1) -> None:
         """Refunds a cost that was taken in the current window and not used."""

@@ -7,8 +7,10 @@ from typing import Any, ClassVar
 
 from .._clock import Duration, to_ms, wait_seconds
 from .._http.messages import Request, keyed_request, path_segment, with_query
+from .._http.wait_queues import WaitKind
 from ..models import Event
 from .session import AsyncSession
+from .waits import WaitingCall
 
 
 class AsyncResource:
@@ -40,14 +42,18 @@ class AsyncResource:
         await self._session.send(keyed_request("DELETE", self._path(**query), if_match=if_match))
 
     async def _get_when(
-        self, wait: Duration, is_final: Callable[[Any], bool], timeout_codes: tuple[str, ...], **query: object
+        self,
+        kind: WaitKind,
+        wait: Duration,
+        is_final: Callable[[Any], bool],
+        timeout_codes: tuple[str, ...],
+        **query: object,
     ) -> Any:
         def build(seconds: float) -> Request:
             return Request("GET", self._path(waitMs=to_ms(seconds) or None, **query), wait=seconds)
 
-        response = await self._session.long_poll(
-            build, wait_seconds(wait), timeout_codes=timeout_codes, is_final=is_final
-        )
+        call = WaitingCall(kind, self._path(), build, timeout_codes, is_final)
+        response = await self._session.waits.send(call, wait_seconds(wait))
         return response.json()
 
 

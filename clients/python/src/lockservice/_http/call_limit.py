@@ -4,17 +4,12 @@ from __future__ import annotations
 
 import threading
 from collections import OrderedDict
-from collections.abc import Callable
 
 from .._clock import now
 from ..errors import ServiceError, is_instance_failure
+from .wakeup import Wake
 
 MAX_CALLS = 64
-MAX_NEW_WAITS = 256
-"""How many calls that may wait are in flight without a heartbeat."""
-
-Wake = Callable[[], object]
-"""Tells a queued call that it may run, and identifies that call. It is called on any thread and must not block."""
 
 
 class CallLimit:
@@ -24,7 +19,7 @@ class CallLimit:
     so it gets its turn in time to fail.
     """
 
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: float) -> None:
         self._size = size
         self._lock = threading.RLock()  # Reentrant, because a signal handler may make a call.
         self._running: set[Wake] = set()

@@ -18,6 +18,7 @@ import httpx
 
 from .._clock import now
 from ..errors import OutcomeUnknown, ServiceError, Unavailable, is_out_of_files
+from .connect import limit_connects
 from .endpoints import Endpoint
 from .messages import Request
 
@@ -28,6 +29,8 @@ class _BaseConnection:
         self._tls = tls
         self._created_at = now()
         self.is_aborted = False
+        self.has_response = False
+        """Whether the response to the current request has begun."""
         self._socket: Any = None
         self._was_sent = False
 
@@ -42,7 +45,7 @@ class _BaseConnection:
     @contextlib.contextmanager
     def translating_errors(self) -> Iterator[None]:
         """Raises network errors as ``Unavailable`` if nothing was sent, and as ``OutcomeUnknown`` otherwise."""
-        self._was_sent = False
+        self._was_sent = self.has_response = False
         try:
             yield
         except httpx.LocalProtocolError as error:
@@ -78,12 +81,15 @@ class _BaseConnection:
             if self.is_aborted:
                 raise httpx.ConnectError("the request was aborted")
             self._was_sent = info["request"].method != b"CONNECT"
+        elif event.endswith("receive_response_headers.complete"):
+            self.has_response = self._was_sent
 
 
 class Connection(_BaseConnection):
     def __init__(self, endpoint: Endpoint, tls: ssl.SSLContext) -> None:
         super().__init__(endpoint, tls)
         self._transport = httpx.HTTPTransport(verify=tls, proxy=endpoint.proxy)
+        limit_connects(self._transport)
 
     def open(self, request: Request, timeout: float) -> httpx.Response:
         """Sends the request and returns once the response headers have arrived."""
@@ -106,6 +112,7 @@ class AsyncConnection(_BaseConnection):
         super().__init__(endpoint, tls)
         self.loop = asyncio.get_running_loop()
         self._transport = httpx.AsyncHTTPTransport(verify=tls, proxy=endpoint.proxy)
+        limit_connects(self._transport)
 
     async def open(self, request: Request, timeout: float) -> httpx.Response:
         """Sends the request and returns once the response headers have arrived."""

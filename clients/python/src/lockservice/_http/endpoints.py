@@ -73,7 +73,7 @@ class Endpoints:
             if endpoint.failed_at < due_at <= now():
                 endpoint.failed_at = due_at
 
-        resource = _resource_of(path) if len(self.all) > 1 else None
+        resource = resource_of(path) if len(self.all) > 1 else None
         healthy = [endpoint for endpoint in self.all if now() - endpoint.failed_at >= _AVOIDED_FOR]
         if resource is None or not healthy:
             return min(self.all, key=lambda endpoint: endpoint.failed_at)
@@ -81,7 +81,7 @@ class Endpoints:
         return max(scores, key=scores.__getitem__)
 
 
-def _resource_of(path: str) -> str | None:
+def resource_of(path: str) -> str | None:
     """Returns the kind and the decoded name in a path, such as ``locks/report``, or None if it is not routed."""
     segments = path.partition("?")[0].split("/")
     if len(segments) < 4 or segments[2] == "leases":

@@ -29,6 +29,8 @@ class Request:
     headers: Mapping[str, str] = field(default_factory=dict)
     wait: float = 0
     """The seconds for which the call may wait at the service. This can be more than ``MAX_WAIT``."""
+    min_retry_time: float = 0
+    """For a try that precedes a wait, the seconds for which that wait would be retried."""
     cutoff: Callable[[], float] | None = None
     """Returns a time at which retries end even if the retry timeout has not elapsed. It may change between attempts."""
     route: str = ""
@@ -45,6 +47,10 @@ class Request:
     def __repr__(self) -> str:
         return f"{self.method} {self.path.partition('?')[0]}"
 
+    @property
+    def is_part_of_wait(self) -> bool:
+        return self.wait > 0 or self.min_retry_time > 0
+
     def with_headers(self, headers: Mapping[str, str]) -> Request:
         return replace(self, headers={**self.headers, **headers})
 
@@ -57,6 +63,10 @@ class Request:
         if self.method == "GET":
             return replace(self, wait=seconds, path=re.sub(r"(?<=[?&]waitMs=)\d+", str(to_ms(limit)), self.path))
         return replace(self, wait=seconds).with_headers({"Prefer": f"heartbeat, wait={math.ceil(limit)}"})
+
+    def as_try(self, min_retry_time: float = 0) -> Request:
+        """Returns the same request without a wait."""
+        return replace(self, wait=0, min_retry_time=min_retry_time).with_headers({"Prefer": "heartbeat, wait=0"})
 
 
 @dataclass(frozen=True, repr=False)

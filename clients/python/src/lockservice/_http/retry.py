@@ -5,10 +5,17 @@ from __future__ import annotations
 import logging
 import math
 import random
-from collections.abc import Callable
 
 from .._clock import now
-from ..errors import LeaseLost, OutcomeUnknown, ServiceError, Unavailable, is_instance_failure, is_out_of_files
+from ..errors import (
+    LeaseLost,
+    OutcomeUnknown,
+    ServiceError,
+    Unavailable,
+    is_instance_failure,
+    is_out_of_files,
+    is_store_full,
+)
 from .messages import MAX_WAIT, Request
 
 _log = logging.getLogger("lockservice")
@@ -25,7 +32,7 @@ _KEY_LIFETIME = 110.0
 """The service keeps an idempotency key for two minutes. The other ten seconds are for the retry to reach it."""
 
 _FIRST_BACKOFF, _MAX_BACKOFF = 0.05, 1.0
-_LOG_INTERVAL = 10.0
+LOG_INTERVAL = 10.0
 
 
 class ResendDue(Exception):
@@ -40,12 +47,7 @@ class Retry:
     retried only while the service still knows the key of every attempt that may have been applied.
     """
 
-    def __init__(
-        self, request: Request, timeout: float, instances: int, on_long_wait: Callable[[], None] = lambda: None
-    ) -> None:
-        """``on_long_wait`` is called when a waiting request gets a heartbeat or outlasts the retry timeout."""
-        self._on_long_wait = on_long_wait
-        self._long_wait_at = now() + timeout
+    def __init__(self, request: Request, timeout: float, instances: int) -> None:
         self._request = request
         self._instances = instances
         self._attempts = 0
@@ -53,7 +55,7 @@ class Retry:
         self._sent_at = now()
         self._key_expires_at = math.inf
         self._wait_ends_at = self._sent_at + request.wait
-        self._timeout_at = self._sent_at + timeout
+        self._timeout_at = self._sent_at + max(timeout, request.min_retry_time)
         self._backoff = _FIRST_BACKOFF
         self._next_log_at = 0.0
         self._failure: ServiceError | None = None
@@ -74,11 +76,8 @@ class Retry:
         return min(deadline, self._request.cutoff()) if self._request.cutoff else deadline
 
     def leave_queue(self, responded_at: float, failure: ServiceError | None) -> None:
-        """Restarts the timeouts of a call that was queued. In an outage, they count from the last good response."""
-        delay = max(0, (responded_at if failure else now()) - self._sent_at)
-        self._timeout_at += delay
-        self._wait_ends_at += delay
-        self._long_wait_at += delay
+        """Restarts the timeout of a call that was queued. In an outage, it counts from the last good response."""
+        self._timeout_at += max(0, (responded_at if failure else now()) - self._sent_at)
         if failure and now() >= self._deadline:
             detail = f"Nothing was sent, because the calls ahead of this one failed. {failure.problem.get('detail')}"
             raise Unavailable({"code": "unreachable", "detail": detail})
@@ -89,8 +88,6 @@ class Retry:
         if self._failure and self._sent_at > self._key_expires_at:
             raise self._failure  # The process was suspended between two attempts.
         request = self._request
-        if request.wait and self._sent_at >= self._long_wait_at:
-            self._on_long_wait()
         if self._attempts and request.wait:
             request = request.with_wait(max(0, self._wait_ends_at - self._sent_at))
         self._attempts += 1
@@ -100,8 +97,6 @@ class Retry:
 
     def on_heartbeat(self) -> None:
         """Raises ``ResendDue`` when a waiting attempt must be resent."""
-        if self._request.wait:
-            self._on_long_wait()
         if self._needs_resend and now() - self._sent_at >= _RESEND_AFTER:
             raise ResendDue()
 
@@ -132,13 +127,18 @@ class Retry:
         self._instance_failures += is_instance_failure(error)
         if error.retry_after and (not is_instance_failure(error) or self._instance_failures % self._instances == 0):
             delay = error.retry_after * random.uniform(1, 1.25)
-        if now() + delay >= self._deadline:
+        if is_store_full(failure) and not self._request.ends_leases:
+            # Retries would keep the call's slot from the calls that still work, so only a wait continues.
+            delay = min(delay, self._wait_ends_at - now())
+            if delay < (error.retry_after or 0):
+                raise failure
+        elif now() + delay >= self._deadline:
             raise failure
 
         level = logging.DEBUG
         # A resent wait can arrive before the service has noticed the end of the previous attempt. That is no fault.
-        if self._request.wait and now() >= self._next_log_at and error.code != "idempotency-in-progress":
-            level, self._next_log_at = logging.WARNING, now() + _LOG_INTERVAL
+        if self._request.is_part_of_wait and now() >= self._next_log_at and error.code != "idempotency-in-progress":
+            level, self._next_log_at = logging.WARNING, now() + LOG_INTERVAL
         _log.log(level, "%r failed, retrying: %s", self._request, error)
         return delay
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import json
 import logging
-import queue
+import math
 import random
 from collections import deque
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Generator, Iterator
@@ -21,12 +20,14 @@ from .._cancellation import CancelToken, current_token
 from .._clock import now
 from ..errors import ServiceError, Unauthorized, is_instance_failure
 from ..models import Event
-from .call_limit import MAX_CALLS, MAX_NEW_WAITS, CallLimit, Wake
+from .call_limit import MAX_CALLS, CallLimit
 from .connection import AsyncConnection, Connection
 from .credentials import Credential
 from .endpoints import Endpoint, Endpoints
 from .messages import EventParser, Request, Response
+from .probes import Probes
 from .retry import ATTEMPT_TIMEOUT, ResendDue, Retry
+from .wakeup import AsyncWakeup, Wake, Wakeup, check_open
 
 _log = logging.getLogger("lockservice")
 
@@ -46,21 +47,21 @@ class _BaseTransport:
         self.closed = CancelToken()
         self._calls = CallLimit(MAX_CALLS)
         self._holder_calls = CallLimit(MAX_CALLS)
-        self._new_waits = CallLimit(MAX_NEW_WAITS)
+        self._waits = CallLimit(math.inf)  # waits.py has already admitted these calls.
+        self._probes = Probes(endpoints, self.closed)
 
     def _limit_for(self, request: Request) -> CallLimit:
         if request.serves_leases:
             return self._holder_calls
-        return self._new_waits if request.wait else self._calls
+        return self._waits if request.is_part_of_wait else self._calls
 
     @contextlib.contextmanager
     def _retrying(
-        self, request: Request, timeout: float | None, on_abandoned: OnAbandoned | None, wake: Wake
+        self, request: Request, timeout: float | None, on_abandoned: OnAbandoned | None, limit: CallLimit, wake: Wake
     ) -> Iterator[Retry]:
         """Surrounds a call, and makes it leave its limit at the end."""
-        self._check_open()
-        leave = functools.partial(self._limit_for(request).leave, wake)
-        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all), leave)
+        check_open(self.closed)
+        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all))
         try:
             yield retry
         except BaseException:
@@ -68,16 +69,16 @@ class _BaseTransport:
                 on_abandoned(request)
             raise
         finally:
-            leave()
+            limit.leave(wake)
 
     @contextlib.contextmanager
     def _attempt(self, request: Request) -> Iterator[Endpoint]:
-        self._check_open()
+        check_open(self.closed)
         with self._endpoints.attempt(request.route or request.path, request.due_at) as endpoint:
             try:
                 yield endpoint
             except ServiceError:
-                self._check_open()
+                check_open(self.closed)
                 raise
 
     def _reconnect_delay(self, request: Request, error: ServiceError | None, level: int) -> float:
@@ -97,10 +98,6 @@ class _BaseTransport:
             return fresh
         raise error
 
-    def _check_open(self) -> None:
-        if self.closed.is_cancelled:
-            raise RuntimeError("The client is closed.")
-
 
 class Transport(_BaseTransport):
     """Thread-safe. The current ``CancelToken`` interrupts its calls."""
@@ -110,17 +107,18 @@ class Transport(_BaseTransport):
         self._idle: dict[Endpoint, deque[Connection]] = {endpoint: deque() for endpoint in endpoints.all}
 
     def send(
-        self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
+        self,
+        request: Request,
+        *,
+        timeout: float | None = None,
+        limit: CallLimit | None = None,
+        on_abandoned: OnAbandoned | None = None,
     ) -> Response:
-        """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
-        wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
-        limit, wake = self._limit_for(request), functools.partial(wakeups.put, None)
-        with self._retrying(request, timeout, on_abandoned, wake) as retry:
-            if not limit.enter(wake):
-                with current_token().on_cancel(wake), self.closed.on_cancel(wake):
-                    wakeups.get()
-                current_token().raise_if_cancelled()
-                self._check_open()
+        """Sends a request and retries transient errors. ``timeout`` and ``limit`` override the defaults."""
+        limit, wakeup = limit or self._limit_for(request), Wakeup(self.closed)
+        with self._retrying(request, timeout, on_abandoned, limit, wakeup) as retry:
+            if not limit.enter(wakeup):
+                wakeup.wait()
                 retry.leave_queue(limit.responded_at, limit.failure)
             while True:
                 try:
@@ -173,7 +171,8 @@ class Transport(_BaseTransport):
     def _exchange(self, request: Request, credential: Credential, timeout: float, retry: Retry | None) -> Response:
         sent_at = now()
         with self._attempt(request) as endpoint, self._connection(endpoint, credential) as connection:
-            response = connection.open(request.with_token(credential.token), timeout)
+            with self._probes.after_cancellation(connection):
+                response = connection.open(request.with_token(credential.token), timeout)
             body = bytearray()
             for chunk in response.iter_bytes():
                 if retry and _has_heartbeats(response):
@@ -236,20 +235,18 @@ class AsyncTransport(_BaseTransport):
         self._tasks: set[asyncio.Task[Any]] = set()
 
     async def send(
-        self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
+        self,
+        request: Request,
+        *,
+        timeout: float | None = None,
+        limit: CallLimit | None = None,
+        on_abandoned: OnAbandoned | None = None,
     ) -> Response:
-        """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
-        limit, loop, woken = self._limit_for(request), asyncio.get_running_loop(), asyncio.Event()
-
-        def wake() -> None:
-            with contextlib.suppress(RuntimeError):  # The event loop is closed.
-                loop.call_soon_threadsafe(woken.set)
-
-        with self._retrying(request, timeout, on_abandoned, wake) as retry:
-            if not limit.enter(wake):
-                with self.closed.on_cancel(wake):
-                    await woken.wait()
-                self._check_open()
+        """Sends a request and retries transient errors. ``timeout`` and ``limit`` override the defaults."""
+        limit, wakeup = limit or self._limit_for(request), AsyncWakeup(self.closed)
+        with self._retrying(request, timeout, on_abandoned, limit, wakeup) as retry:
+            if not limit.enter(wakeup):
+                await wakeup.wait()
                 retry.leave_queue(limit.responded_at, limit.failure)
             while True:
                 try:
@@ -315,7 +312,8 @@ class AsyncTransport(_BaseTransport):
                 await idle.close()
             connection = idle or AsyncConnection(endpoint, credential.tls)
             with self._running(connection, exchange(connection)) as task:
-                await asyncio.wait([task])
+                with self._probes.after_cancellation(connection):
+                    await asyncio.wait([task])
                 return _task_result(task)
 
     async def _stream(self, request: Request) -> AsyncGenerator[bytes, None]:

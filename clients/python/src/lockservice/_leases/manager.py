@@ -5,12 +5,12 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import logging
-import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 
+from .._background import run_detached, start_thread
 from .._cancellation import current_token
 from .._clock import now
 from .._http.endpoints import Endpoints
@@ -52,7 +52,9 @@ class LeaseManager:
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
         self._work: dict[LeaseState, object] = {}
-        """The leases of running blocks and message handlers, each with its thread or task."""
+        """The leases of running blocks, each with its thread or task."""
+        self._messages: set[LeaseState] = set()
+        """The leases of running message handlers. Closing leaves them to their consumers."""
         self._closing: Future[None] = Future()
         self.is_closed = False
         self.max_close_wait = _CLOSE_TIMEOUT + _CLOSE_RELEASE_TIMEOUT
@@ -72,14 +74,27 @@ class LeaseManager:
 
     def end_work(self, lease: LeaseState) -> None:
         """Call this after starting the lease's release."""
-        if self._work.pop(lease, None) and not self._work and self._closing.done():
+        if self._work.pop(lease, None):
+            self._shut_down_if_unused()
+
+    def begin_handling(self, message: LeaseState) -> None:
+        self._messages.add(message)
+
+    def end_handling(self, message: LeaseState) -> None:
+        """Call this after starting the message's ack or nack."""
+        if message in self._messages:
+            self._messages.discard(message)
+            self._shut_down_if_unused()
+
+    def _shut_down_if_unused(self) -> None:
+        if not self._work and not self._messages and self._closing.done():
             pending = self._pending.copy()
             self._in_background(lambda: self._shut_down(pending))
 
     @contextlib.contextmanager
     def ending(self, lease_ids: Sequence[object]) -> Iterator[list[object]]:
         """Surrounds a request that may end leases. The block adds the ids of those that it has ended to the list."""
-        known = {*self._renewer.leases, *self._work.copy()} if lease_ids else set()
+        known = {*self._renewer.leases, *self._work.copy(), *self._messages.copy()} if lease_ids else set()
         leases = [lease for lease in known if lease.lease_id in lease_ids]
         ended: list[object] = []
         with contextlib.ExitStack() as pending:
@@ -110,7 +125,7 @@ class LeaseManager:
         """
 
         def undo() -> None:
-            response = self._transport.send(request.with_wait(0), timeout=self._undo_timeout)
+            response = self._transport.send(request.as_try(), timeout=self._undo_timeout)
             if "leaseId" in (grant := response.json()):
                 self._release([LeaseState.from_grant(grant, response.sent_at, request.path)])
 
@@ -120,7 +135,7 @@ class LeaseManager:
         """Returns the messages that an abandoned dequeue may have received."""
 
         def undo() -> None:
-            messages = self._transport.send(request.with_wait(0), timeout=self._undo_timeout).json()["messages"]
+            messages = self._transport.send(request.as_try(), timeout=self._undo_timeout).json()["messages"]
             self._return_messages(queue_path, [message["leaseId"] for message in messages], "released")
 
         self._in_background(undo)
@@ -129,9 +144,17 @@ class LeaseManager:
         """Makes messages available again without a backoff, in the background."""
         self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
 
-    def resend(self, request: Request) -> None:
-        """Completes an ack or nack that closing the client has aborted, in the background."""
-        self._in_background(lambda: self._transport.send(request, timeout=self._undo_timeout))
+    def settle(self, message: LeaseState, request: Request, *, is_resend: bool) -> Future[None] | None:
+        """Sends an ack or nack of a closed client in the background. A resend may find the message already settled."""
+
+        def send() -> None:
+            try:
+                self._transport.send(request, timeout=self._undo_timeout)
+            except LeaseLost:
+                if not is_resend:
+                    message.log_loss()
+
+        return self._in_background(send)
 
     def message_renewer(self, queue_path: str, lease_ms: int) -> Renewer:
         def extend(lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
@@ -157,9 +180,9 @@ class LeaseManager:
             unowned = [lease for lease in self._renewer.leases if lease not in work and lease.mark_released()]
             try:
                 # Not on the pool: a signal handler may have interrupted a release that holds the pool's lock.
-                threading.Thread(target=self._close, args=(unowned,), name="lockservice-close", daemon=False).start()
+                start_thread("close", self._close, unowned, daemon=False)
             except RuntimeError:  # The interpreter is exiting.
-                self._close(unowned)
+                run_detached(self._close, unowned)
         return None if caller in self._work.copy().values() else self._closing
 
     def _close(self, unowned: Sequence[LeaseState]) -> None:
@@ -178,7 +201,7 @@ class LeaseManager:
         concurrent.futures.wait(pending)
         # The transport stays usable, because a call that the closing aborted may still have to be undone.
         self._transport.close_idle_connections()
-        if not self._work:
+        if not self._work and not self._messages:
             self._executor.shutdown(wait=False)
 
     def _in_background(self, cleanup: Callable[[], object]) -> Future[None] | None:
@@ -191,9 +214,9 @@ class LeaseManager:
                     _log.warning("Cleanup failed, so a lease may remain until it expires: %r", error)
 
         try:
-            future = self._executor.submit(run)
+            future = self._executor.submit(run_detached, run)
         except RuntimeError:  # The interpreter is exiting, or the client is closed.
-            run()
+            run_detached(run)
             return None
         self._pending.add(future)
         future.add_done_callback(self._pending.discard)
@@ -213,6 +236,7 @@ class LeaseManager:
         for lease in leases:
             if lease.lease_id in revoked:
                 lease.lost.set()
+                lease.log_loss()
 
     def _return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
         if lease_ids:

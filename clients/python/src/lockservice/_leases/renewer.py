@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 
+from .._background import start_thread
 from .._cancellation import CancelToken
 from .._clock import now
 from ..errors import ServiceError
@@ -50,8 +51,9 @@ class Renewer:
     def add(self, lease: LeaseState) -> None:
         with self._changed:
             if not self._is_running:
-                threading.Thread(target=self._run, name="lockservice-renewer", daemon=True).start()
+                start_thread("renewer", self._run)
                 self._is_running = True
+            lease.is_in_use = True
             self._leases.add(lease)
             if lease.renew_at < self._wakes_at:
                 self._changed.notify()
@@ -83,7 +85,7 @@ class Renewer:
                         break
                     self._renew_due()
                     if watch and now() >= watch_at:
-                        threading.Thread(target=idle.applied()(watch), name="lockservice-watch", daemon=True).start()
+                        start_thread("watch", idle.applied()(watch))
                         watch = None
                     delay = min(min(lease.renew_at - now(), lease.time_until_lost()) for lease in self._leases)
                     delay = min(max(delay, 0.001), MAX_SLEEP)
@@ -101,7 +103,7 @@ class Renewer:
         for lease in [lease for lease in self._leases if not lease.needs_renewal]:
             self._leases.discard(lease)
             if not lease.is_released:
-                _log.warning("The lease on %r was lost: it was revoked or could not be renewed in time.", lease.name)
+                lease.log_loss()
         return bool(self._leases)
 
     def _renew_due(self) -> None:
@@ -113,8 +115,7 @@ class Renewer:
             lease.renew_at = now() + lease.ttl / 12
         resend_at = min(lease.renew_at for lease in due)
         for start in range(0, len(due), self._max_batch):
-            arguments = (due[start : start + self._max_batch], resend_at)
-            threading.Thread(target=self._send, args=arguments, name="lockservice-renewal", daemon=True).start()
+            start_thread("renewal", self._send, due[start : start + self._max_batch], resend_at)
 
     def _send(self, batch: list[LeaseState], resend_at: float) -> None:
         sent_at = now()

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import math
 import os
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from .._background import run_detached
 from .._clock import now
+from .._http.endpoints import resource_of
 from ..errors import LeaseLost, OutcomeUnknown, ServiceError, Unavailable
+
+_log = logging.getLogger("lockservice")
 
 MAX_SLEEP = 1.0
 """Timers stop while the machine is suspended, so a thread that waits for a deadline rereads the clock this often."""
@@ -68,28 +73,38 @@ class LeaseState:
     """
 
     def __init__(
-        self, lease_id: str, fencing_token: int, ttl: float, expires_at: float, name: str = "", route: str = ""
+        self,
+        lease_id: str,
+        fencing_token: int,
+        ttl: float,
+        expires_at: float,
+        name: str = "a resource",
+        route: str = "",
     ) -> None:
         self.name = name
-        """Identifies the lease in log messages, which must not contain the lease id."""
+        """The resource, such as ``locks/report``, for errors and log messages, which must not contain the lease id."""
         self.route = route
         """The path of the request that acquired the lease."""
         self.lease_id = lease_id
         self.fencing_token = fencing_token
         self.ttl = ttl
         self.renew_at = expires_at - ttl * 2 / 3
+        self.is_in_use = False
+        """Whether renewals have begun. A grant that the client discards before that is no loss to the application."""
         self.is_released = False
         self.is_stopping = False
         self.lost = DeadlineEvent(self.time_until_lost)
         self._expires_at = expires_at
         self._pending_releases: set[object] = set()
         self._is_renewal_rejected = False
+        self._loss_logged = threading.Lock()
+        """Only used as an atomic flag, and never released."""
         self._pid = os.getpid()
 
     @classmethod
     def from_grant(cls, grant: Any, sent_at: float, route: str) -> LeaseState:
         expires_at = sent_at + (grant["waitedMs"] + grant["ttlMs"]) / 1000
-        name = grant.get("name") or grant.get("key", "")
+        name = resource_of(route) or route
         return cls(grant["leaseId"], grant["fencingToken"], grant["ttlMs"] / 1000, expires_at, name, route)
 
     @property
@@ -114,12 +129,32 @@ class LeaseState:
     def stop_work(self) -> None:
         """Reports the lease as lost, but lets renewals continue, so that no other holder starts beside the work."""
         if not self.is_released:
+            self._record_loss()
             self.is_stopping = True
             self.lost.set()
 
-    def loss(self) -> LeaseLost:
-        detail = "The work was asked to stop, because its client was closed or its consumer was stopped."
-        return LeaseLost({"code": "lease-lost", "detail": detail} if self.is_stopping else None)
+    def loss(self, rejection: LeaseLost | None = None) -> LeaseLost:
+        """Returns the error for the holder. It keeps the other fields of the service's ``rejection``."""
+        detail = f"The lease on {self.name} has expired or was revoked. Another client may hold the resource."
+        if self.is_stopping:
+            detail = f"The work on {self.name} must stop, because its client was closed or its consumer was stopped."
+        problem = rejection.problem if rejection else {"code": "lease-lost"}
+        return LeaseLost({**problem, "detail": detail})
+
+    def log_loss(self) -> None:
+        """Only the first call has an effect."""
+        if self._loss_logged.acquire(blocking=False):
+            template = "The lease on %s was lost: it was revoked or could not be renewed in time."
+            run_detached(lambda: _log.warning(template, self.name))
+
+    @contextlib.contextmanager
+    def detecting_loss(self) -> Iterator[None]:
+        """Surrounds a request that the service rejects if the lease has ended."""
+        try:
+            yield
+        except LeaseLost as rejection:
+            self.renewal_rejected()
+            raise self.loss(rejection) from None
 
     def time_until_lost(self) -> float:
         if self.is_released:
@@ -128,7 +163,8 @@ class LeaseState:
 
     def check(self) -> None:
         if self.is_inherited:
-            raise LeaseLost({"code": "lease-lost", "detail": "The lease belongs to the process that forked this one."})
+            detail = f"The lease on {self.name} belongs to the process that forked this one."
+            raise LeaseLost({"code": "lease-lost", "detail": detail})
         if not self.is_held:
             raise self.loss()
 
@@ -139,7 +175,7 @@ class LeaseState:
             self.renew_at = self._expires_at - duration * 2 / 3
 
     def renewal_rejected(self) -> None:
-        """Records that a background renewal found the lease gone.
+        """Records that a renewal or another request found the lease gone.
 
         The holder's own pending release may be the reason, so the loss is then deferred until that request has ended.
         The lease's deadline still applies meanwhile.
@@ -168,9 +204,14 @@ class LeaseState:
         """Returns whether it is the caller's job to release the lease at the service."""
         if self.is_inherited or self.is_released:
             return False
-        self.lost.is_set()  # Record a deadline that has already passed, because a released lease has no deadline.
+        self._record_loss()
         self.is_released = True
         return True
+
+    def _record_loss(self) -> None:
+        """Notices a deadline that has passed, and logs a loss, before a release or a stop would hide it."""
+        if self.lost.is_set() and self.is_in_use and not self.is_stopping:
+            self.log_loss()
 
 
 def _may_have_been_applied(error: BaseException) -> bool:

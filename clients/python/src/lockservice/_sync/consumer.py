@@ -42,7 +42,7 @@ class Consumer:
         check_stop(stop)
         context = contextvars.copy_context()
         reporting_stop = self._stopping.on_cancel(self._on_stop)
-        reporting_close = self._deliveries.client_closed.on_cancel(self._on_stop)
+        reporting_close = self._deliveries.client_closing.on_cancel(self._stopping.cancel)
         try:
             with reporting_stop, reporting_close, self._stopping.linked_to(stop), self._stopping.applied():
                 while not self._stopping.is_cancelled and not (stop and stop.is_set()):

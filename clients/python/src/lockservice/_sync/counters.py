@@ -7,6 +7,7 @@ from typing import Any
 
 from .._clock import Duration
 from .._http.messages import keyed_request
+from .._http.wait_queues import WaitKind
 from .._json import duration_fields, fields, parse
 from ..models import CounterState
 from .resource import Resource
@@ -44,7 +45,7 @@ class Counter(Resource):
             return (at_least is None or body["value"] >= at_least) and (at_most is None or body["value"] <= at_most)
 
         codes = ("not-found", "counter-out-of-range")
-        body = self._get_when(wait, is_within_bounds, codes, atLeast=at_least, atMost=at_most)
+        body = self._get_when(WaitKind.CONDITION, wait, is_within_bounds, codes, atLeast=at_least, atMost=at_most)
         return parse(CounterState, body)
 
     def set(

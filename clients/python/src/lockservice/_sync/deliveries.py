@@ -4,21 +4,28 @@
 from __future__ import annotations
 
 import threading
+import contextlib
 import functools
 import logging
 import math
+from collections.abc import Iterator
+from concurrent.futures import Future
 from dataclasses import replace
 
 from .._callbacks import IncompleteCall
+from .._cancellation import leave_current_token
 from .._clock import Duration, now, to_ms, to_seconds
 from .._http.messages import Request, ending_request, lease_request, renewing_request
+from .._http.wait_queues import WaitKind
+from .._http.wakeup import check_open
 from .._json import duration_fields, fields, parse
 from .._leases.manager import MAX_MESSAGES_PER_REQUEST
 from .._leases.message import Message, RejectMessage, ReleaseMessage
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, ServiceError
 from .resource import Resource
-from .runtime import current_caller, sleep
+from .runtime import current_caller, sleep, wait_for_cleanup
+from .waits import WaitingCall
 
 _log = logging.getLogger("lockservice")
 
@@ -28,6 +35,7 @@ CANCELLATION_TIME = 3.0
 """The seconds for which a stopping consumer waits for a handler that it has cancelled."""
 _STOPPING_TIMEOUT = 10.0
 """The seconds for which a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM."""
+_HANDLER_POLL_INTERVAL = 0.01
 
 
 class Deliveries:
@@ -47,8 +55,45 @@ class Deliveries:
         self._lease_manager = queue._session.lease_manager
         self._renewer = self._lease_manager.message_renewer(queue._path(), to_ms(self._lease))
         self._stopped_at = math.inf
-        self.client_closed = queue._session.transport.closed
-        """Once this is cancelled, ``poll`` raises ``RuntimeError``."""
+        self._consumers = queue._session.consumers
+        self._unsettled: set[Message] = set()
+        self._ended: Future[None] = Future()
+        self.client_closing = self._consumers.closing
+        """Once this is cancelled, the consumer must stop."""
+
+    @contextlib.contextmanager
+    def until_closed(self, shutdown_timeout: float) -> Iterator[None]:
+        """Surrounds the consumer, so that closing the client waits for it. Raises ``RuntimeError`` in that case."""
+        wait = functools.partial(self._wait_until_stopped, current_caller(), shutdown_timeout)
+        try:
+            self._consumers.running.add(wait)
+            check_open(self.client_closing)
+            with self.client_closing.on_cancel(self.begin_stopping):
+                yield
+        finally:
+            self._consumers.running.discard(wait)
+            self._ended.set_result(None)
+        if self._stop is None or not self._stop.is_set():
+            check_open(self.client_closing)
+
+    def _wait_until_stopped(self, consumer: object, shutdown_timeout: float) -> None:
+        self.begin_stopping()
+        if consumer != current_caller():
+            # The timeout is for a consumer that cannot continue, for example because its event loop has stopped.
+            timeout = self.time_left(shutdown_timeout + CANCELLATION_TIME + _STOPPING_TIMEOUT)
+            wait_for_cleanup(self._ended, timeout)
+            return
+        # A signal handler has interrupted the consumer's own thread, so it must wait for the handlers in its place.
+        # The consumer's cancellation must not abort the signal handler's later calls to other clients.
+        leave_current_token()
+        self._wait_until_settled(self._stopped_at + shutdown_timeout)
+        for message in self._unsettled.copy():
+            self.cancel(message)
+        self._wait_until_settled(now() + CANCELLATION_TIME)
+
+    def _wait_until_settled(self, give_up_at: float) -> None:
+        while self._unsettled and now() < give_up_at:
+            wait_for_cleanup(self._ended, _HANDLER_POLL_INTERVAL)
 
     def begin_stopping(self) -> None:
         """Limits the retries of every ack and nack, including those in flight. Any thread may call this."""
@@ -60,30 +105,36 @@ class Deliveries:
 
     def try_start(self, message: Message) -> bool:
         """Returns whether the message's handler may run. If not, the caller must ``abandon`` the message."""
+        self._unsettled.add(message)
+        self._lease_manager.begin_handling(message._state)
+        self._consumers.mark_caller_as_handler()
         is_stopping = self._stopped_at < math.inf or (self._stop is not None and self._stop.is_set())
-        is_open = self._lease_manager.begin_work(message._state, current_caller())
-        message._is_started = is_open and not is_stopping and message._state.is_held
+        message._is_started = not is_stopping and message._state.is_held
         return message._is_started
 
     def cancel(self, message: Message) -> None:
         """Tells a handler that has outlasted the shutdown timeout to stop. Its message will not be acknowledged."""
+        if message._state.is_stopping:
+            return
         template = "The consumer of %r is stopping, so the handler of message %s is cancelled."
         _log.warning(template, self._queue.name, message.message_id)
         message._state.stop_work()
 
-    def dequeue(self, max_messages: int, wait: float) -> list[Message]:
+    def dequeue(self, max_messages: int, wait: float, kind: WaitKind) -> list[Message]:
         session = self._queue._session
 
         def build(seconds: float) -> Request:
             body = fields(max=max_messages, owner=session.owner) | duration_fields(lease=self._lease, wait=seconds)
             return lease_request(self._queue._path("dequeue"), body, seconds)
 
-        response = session.long_poll(
+        call = WaitingCall(
+            kind,
+            self._queue._path(),
             build,
-            wait,
             is_final=lambda result: bool(result["messages"]),
             on_abandoned=functools.partial(self._lease_manager.undo_dequeue, self._queue._path()),
         )
+        response = session.waits.send(call, wait)
         messages = [parse(Message, item) for item in response.json()["messages"]]
         # The response does not say when the leases began, so the client counts them from when it sent the request.
         # After a long wait, that estimate leaves little lease time, so the leases are extended before they are used.
@@ -91,15 +142,14 @@ class Deliveries:
         if messages and now() - counted_from > self._lease / 10:
             messages, counted_from = self._extend(messages)
         for message in messages:
-            message._state = LeaseState(
-                message.lease_id, 0, self._lease, counted_from + self._lease, message.message_id
-            )
+            name = f"message {message.message_id} of queues/{self._queue.name}"
+            message._state = LeaseState(message.lease_id, 0, self._lease, counted_from + self._lease, name)
         return messages
 
     def poll(self, max_messages: int) -> list[Message]:
         """Waits for messages and starts renewing their leases. An outage is logged and yields no messages."""
         try:
-            messages = self.dequeue(min(max_messages, MAX_MESSAGES_PER_REQUEST), _POLL_WAIT)
+            messages = self.dequeue(min(max_messages, MAX_MESSAGES_PER_REQUEST), _POLL_WAIT, WaitKind.STANDING)
         except ServiceError as error:
             if not error.is_transient:
                 raise
@@ -130,17 +180,21 @@ class Deliveries:
         started_at = now()
         request = ending_request(self._queue._path("ack" if failure is None else "nack"), body)
         request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
+        closed = self._queue._session.transport.closed
+        was_open = not closed.is_cancelled
         with message._state.pending_release():
             try:
                 self._queue._session.send(request)
+            except LeaseLost:
+                message._state.log_loss()
             except ServiceError as error:
                 _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
             except RuntimeError:
-                if not self.client_closed.is_cancelled:
+                if not closed.is_cancelled:
                     raise
-                self._lease_manager.resend(request)
+                wait_for_cleanup(self._lease_manager.settle(message._state, request, is_resend=was_open))
             self._stop_renewing(message)
-        self._lease_manager.end_work(message._state)
+        self._end_handling(message)
 
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""
@@ -148,13 +202,18 @@ class Deliveries:
             message.lost.set()  # A cancelled handler may have left work running on another thread.
             outcome = "failed" if message._is_started else "released"
             self._lease_manager.return_messages(self._queue._path(), [message.lease_id], outcome)
-        self._lease_manager.end_work(message._state)
+        self._end_handling(message)
+
+    def _end_handling(self, message: Message) -> None:
+        self._lease_manager.end_handling(message._state)
+        self._unsettled.discard(message)
 
     def _report_failure(self, message: Message, failure: BaseException) -> dict[str, object]:
         """Logs a handler's exception, unless it is routine, and returns the fields of the nack."""
         if isinstance(failure, ReleaseMessage):
             return {"outcome": "released", "delayMs": to_ms(failure.delay)}
-        if not ends_consumer(failure):
+        is_logged_as_loss = isinstance(failure, LeaseLost) and message.lost.is_set()
+        if not ends_consumer(failure) and not is_logged_as_loss:
             template = "The handler failed on message %s of %r, delivery %d."
             _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
         reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")

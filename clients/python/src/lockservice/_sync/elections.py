@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._clock import Duration
+from .._http.wait_queues import WaitKind
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import ElectionState
@@ -18,7 +19,8 @@ class Leadership(Lease):
 
     def proclaim(self, value: Any) -> None:
         """Replaces the JSON value that observers see for the leader."""
-        self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
+        with self._state.detecting_loss():
+            self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
 
 
 class Election(Acquirable[Leadership], Observable):
@@ -27,6 +29,7 @@ class Election(Acquirable[Leadership], Observable):
     _collection = "elections"
     _action = "campaign"
     _owner_field = "candidate"
+    _wait_kind = WaitKind.STANDING
     _timeout_code = "not-elected"
 
     def campaign(self) -> Leadership:
@@ -39,7 +42,8 @@ class Election(Acquirable[Leadership], Observable):
         def has_new_leader(body: Any) -> bool:
             return body["leader"] is not None and (after is None or body["leader"]["term"] > after)
 
-        return parse(ElectionState, self._get_when(wait, has_new_leader, ("not-found",), after=after))
+        body = self._get_when(WaitKind.STANDING, wait, has_new_leader, ("not-found",), after=after)
+        return parse(ElectionState, body)
 
     def depose(self, *, reason: str | None = None) -> None:
         """Revokes the current leader's lease. ``reason`` is recorded in the audit log."""

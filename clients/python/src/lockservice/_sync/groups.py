@@ -8,11 +8,13 @@ from typing import Any
 
 from .._clock import Duration, to_ms, wait_seconds
 from .._http.messages import Request, lease_request
+from .._http.wait_queues import WaitKind
 from .._json import fields, parse
 from .._leases.state import LeaseState
 from ..models import Assignment, GroupState, Partition
 from .lease import Acquirable, Lease
 from .resource import Observable
+from .waits import WaitingCall
 
 
 class Membership(Lease):
@@ -37,7 +39,9 @@ class Membership(Lease):
 
         # The service may end the wait early so that the member calls again in time. Every response is therefore
         # returned to the caller, even if the generation has not changed.
-        response = self._session.long_poll(build, wait_seconds(wait))
+        call = WaitingCall(WaitKind.STANDING, self._resource._path(), build)
+        with self._state.detecting_loss():
+            response = self._session.waits.send(call, wait_seconds(wait))
         return parse(Assignment, response.json())
 
 
@@ -65,7 +69,8 @@ class Group(Acquirable[Membership], Observable):
         def has_changed(body: Any) -> bool:
             return after is None or body["generation"] > after
 
-        body = self._get_when(wait, has_changed, ("too-few-members",), members=members, after=after)
+        kind = WaitKind.CONDITION if after is None else WaitKind.STANDING
+        body = self._get_when(kind, wait, has_changed, ("too-few-members",), members=members, after=after)
         return parse(GroupState, body)
 
     def remove(self, member: str, *, reason: str | None = None) -> None:

@@ -10,6 +10,7 @@ from typing import Any, Generic, TypeVar, cast
 
 from .._clock import Duration, to_ms, to_seconds, wait_seconds
 from .._http.messages import renewing_request
+from .._http.wait_queues import WaitKind
 from .._leases.state import LeaseState
 from ..errors import OutcomeUnknown
 from .resource import Resource
@@ -130,6 +131,7 @@ class Acquirable(Resource, Generic[LeaseT]):
 
     _action = "acquire"
     _owner_field = "owner"
+    _wait_kind = WaitKind.COMPETING
     _timeout_code: str | None = None
 
     def __init__(
@@ -173,7 +175,8 @@ class Acquirable(Resource, Generic[LeaseT]):
     def _acquire(self) -> LeaseT:
         # The default owner contains the process id, so it is read now: the handle may have been created before a fork.
         body: dict[str, Any] = {self._owner_field: self._session.owner, **self._options}
-        grant, state = self._session.acquire(self._path(self._action), body, self._wait, self._timeout_code)
+        path = self._path(self._action)
+        grant, state = self._session.acquire(path, body, self._wait, self._wait_kind, self._timeout_code)
         return self._without_lease(grant) if state is None else self._new_lease(grant, state)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> LeaseT:

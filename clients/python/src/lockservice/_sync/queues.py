@@ -10,6 +10,7 @@ from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
 from .._http.messages import ending_request, keyed_request, path_segment
+from .._http.wait_queues import WaitKind
 from .._json import duration_fields, fields, parse
 from .._leases.message import Message
 from ..errors import LeaseLost
@@ -98,19 +99,22 @@ class Queue(Resource):
 
         Raises:
             TypeError: The handler is a generator function, or an async function that was passed to ``Client``.
+            RuntimeError: The client was closed, which stops the consumer as ``stop`` does.
         """
         check_callback(handler)
         if not isinstance(concurrency, int) or concurrency < 1:
             raise ValueError(f"concurrency must be an integer of at least 1, but is {concurrency!r}.")
         timeout = to_seconds("shutdown_timeout", shutdown_timeout, allow_infinite=True)
-        Consumer(Deliveries(self, lease, retry_delay, stop), handler, concurrency, timeout).run(stop)
+        deliveries = Deliveries(self, lease, retry_delay, stop)
+        with deliveries.until_closed(timeout):
+            Consumer(deliveries, handler, concurrency, timeout).run(stop)
 
     def dequeue(self, max_messages: int = 1, *, wait: Duration = 0, lease: Duration = 30) -> list[Message]:
         """Leases up to ``max_messages`` (at most 100). Returns an empty list if none arrives within ``wait``.
 
         These leases are not renewed: call ``ack`` or ``nack`` within ``lease``, or use ``consume``.
         """
-        return Deliveries(self, lease).dequeue(max_messages, wait_seconds(wait))
+        return Deliveries(self, lease).dequeue(max_messages, wait_seconds(wait), WaitKind.COMPETING)
 
     def ack(self, *messages: Message) -> None:
         """Acknowledges processed messages, which deletes them.
@@ -120,8 +124,7 @@ class Queue(Resource):
         if not messages:
             return
         if lost := self._settle("ack", messages, {}):
-            ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
-            raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
+            raise LeaseLost({"code": "lease-lost", "detail": self._describe_loss(lost)})
 
     def nack(
         self,
@@ -207,14 +210,27 @@ class Queue(Resource):
         """Deletes the queue with all its messages."""
         self._delete(reason=reason)
 
-    def _settle(self, action: str, messages: Sequence[Message], options: Mapping[str, Any]) -> list[str]:
-        """Sends an ack or nack, which a consumer then does not repeat. Returns the ids of the lost leases."""
+    def _settle(self, action: str, messages: Sequence[Message], options: Mapping[str, Any]) -> list[Message]:
+        """Sends an ack or nack, which a consumer then does not repeat. Returns the messages that were lost."""
         lease_ids = [message.lease_id for message in messages]
         request = ending_request(self._path(action), {"leaseIds": lease_ids, **options})
-        with self._session.lease_manager.ending(lease_ids) as ended:
-            lost = (self._session.transport.send(request)).lost_leases()
-            ended.extend(set(lease_ids) - set(lost))
+        lost: list[Message] = []
+        try:
+            with self._session.lease_manager.ending(lease_ids) as ended:
+                lost_ids = (self._session.transport.send(request)).lost_leases()
+                ended.extend(set(lease_ids) - set(lost_ids))
+            lost = [message for message in messages if message.lease_id in lost_ids]
+        except LeaseLost as rejection:
+            lost = list(messages)
+            raise LeaseLost({**rejection.problem, "detail": self._describe_loss(lost)}) from None
+        finally:
+            for message in lost:
+                message._state.log_loss()
         return lost
+
+    def _describe_loss(self, messages: Sequence[Message]) -> str:
+        ids = ", ".join(message.message_id for message in messages)
+        return f"The leases of these messages of queues/{self.name} had expired: {ids}."
 
     def _enqueue(self, body: object, traceparent: str | None) -> Any:
         request = keyed_request("POST", self._path("enqueue"), body)

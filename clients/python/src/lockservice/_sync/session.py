@@ -5,22 +5,59 @@ from __future__ import annotations
 
 import os
 import socket
-from collections.abc import Callable, Container
-from dataclasses import replace
+from collections.abc import Callable
+from contextvars import ContextVar
 from typing import Any, TypeVar
 
+from .._cancellation import CancelToken
 from .._clock import now, to_ms
 from .._http.endpoints import Endpoints
-from .._http.messages import MAX_WAIT, Request, Response, lease_request, with_query
-from .._http.transport import Transport, OnAbandoned
+from .._http.messages import Request, lease_request, with_query
+from .._http.transport import Transport
+from .._http.wait_queues import WaitKind
 from .._json import parse
 from .._leases.manager import LeaseManager
 from .._leases.state import LeaseState
-from ..errors import LeaseLost, OutcomeUnknown, ServiceError
+from ..errors import LeaseLost, OutcomeUnknown
 from ..models import Listing
-from .runtime import current_caller, sleep, wait_for_cleanup
+from .runtime import current_caller, wait_for_cleanup
+from .waits import Waits, WaitingCall
 
 T = TypeVar("T")
+
+
+_handler_of: ContextVar[frozenset[object]] = ContextVar("lockservice_handler_of", default=frozenset())
+
+
+class Consumers:
+    """The running consumers of a client, which closing stops first."""
+
+    def __init__(self) -> None:
+        self.closing = CancelToken()
+        self.running: set[Callable[[], None]] = set()
+        """For each consumer, a function that waits until it has stopped."""
+
+    @property
+    def is_caller_a_handler(self) -> bool:
+        return self in _handler_of.get()
+
+    def mark_caller_as_handler(self) -> None:
+        """The mark also applies to the tasks that the caller starts, because it may be waiting for them."""
+        _handler_of.set(_handler_of.get() | {self})
+
+    def stop(self) -> None:
+        self.closing.cancel()
+        if not self.is_caller_a_handler:
+            for wait_until_stopped in self.running.copy():
+                wait_until_stopped()
+
+
+class _ProcessState:
+    def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
+        self.transport = Transport(endpoints, retry_timeout)
+        self.waits = Waits(self.transport)
+        self.lease_manager = LeaseManager(endpoints, retry_timeout)
+        self.consumers = Consumers()
 
 
 class Session:
@@ -35,7 +72,7 @@ class Session:
         self.endpoints = endpoints
         self._owner = owner
         self._retry_timeout = retry_timeout
-        self._by_process: dict[int, tuple[Transport, LeaseManager]] = {}
+        self._by_process: dict[int, _ProcessState] = {}
 
     @property
     def owner(self) -> str:
@@ -43,11 +80,19 @@ class Session:
 
     @property
     def transport(self) -> Transport:
-        return self._of_this_process()[0]
+        return self._of_this_process().transport
 
     @property
     def lease_manager(self) -> LeaseManager:
-        return self._of_this_process()[1]
+        return self._of_this_process().lease_manager
+
+    @property
+    def waits(self) -> Waits:
+        return self._of_this_process().waits
+
+    @property
+    def consumers(self) -> Consumers:
+        return self._of_this_process().consumers
 
     def send(self, request: Request) -> Any:
         """Sends a request with retries, and returns the parsed response body."""
@@ -65,37 +110,8 @@ class Session:
             if after is None:
                 return listing
 
-    def long_poll(
-        self,
-        build: Callable[[float], Request],
-        wait: float,
-        *,
-        timeout_codes: Container[str | None] = (),
-        is_final: Callable[[Any], bool] | None = None,
-        on_abandoned: OnAbandoned | None = None,
-    ) -> Response:
-        """Waits for up to ``wait`` seconds, through outages, in as many requests as that takes.
-
-        ``build`` creates a request that waits for the given seconds. The service reports that a request timed out
-        either with one of ``timeout_codes``, or with a body for which ``is_final`` returns false.
-        """
-        ends_at, remaining = now() + wait, wait
-        while True:
-            request, started_at = replace(build(min(remaining, MAX_WAIT)), wait=remaining), now()
-            try:
-                response = self.transport.send(request, on_abandoned=on_abandoned)
-                if remaining <= MAX_WAIT or now() >= ends_at or is_final is None or is_final(response.json()):
-                    return response
-            except ServiceError as error:
-                if remaining <= MAX_WAIT or now() >= ends_at or error.code not in timeout_codes:
-                    raise
-                if now() - started_at < MAX_WAIT / 2:
-                    # The request was rejected before its wait had elapsed. Avoid a busy loop.
-                    sleep(max(0, min(error.retry_after or 1, ends_at - now())))
-            remaining = max(0, ends_at - now())
-
     def acquire(
-        self, path: str, body: dict[str, Any], wait: float | None, timeout_code: str | None
+        self, path: str, body: dict[str, Any], wait: float | None, kind: WaitKind, timeout_code: str | None
     ) -> tuple[Any, LeaseState | None]:
         """Requests a lease and starts renewing it. ``wait`` is None for operations that have no wait queue.
 
@@ -107,12 +123,12 @@ class Session:
             return lease_request(path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
         lease_manager = self.lease_manager
-        undo = lease_manager.undo_acquire
+        call = WaitingCall(kind, path, build, [timeout_code], on_abandoned=lease_manager.undo_acquire)
         remaining = wait or 0
         ends_at = now() + remaining
         while True:
             try:
-                response = self.long_poll(build, remaining, timeout_codes=[timeout_code], on_abandoned=undo)
+                response = self.waits.send(call, remaining)
             except LeaseLost:
                 pass  # An earlier attempt was granted the lease, and it expired before the retry arrived.
             else:
@@ -131,16 +147,19 @@ class Session:
             remaining = max(0, ends_at - now())
 
     def close(self) -> None:
-        # Closing the transport first aborts the waiting calls, so that none of them is granted a lease afterwards.
         try:
-            self.transport.close()
+            self.consumers.stop()
         finally:
-            cleanup = self.lease_manager.close(current_caller())
-        wait_for_cleanup(cleanup, self.lease_manager.max_close_wait)
+            # Closing the transport first aborts the waiting calls, so that none of them is granted a lease afterwards.
+            try:
+                self.transport.close()
+            finally:
+                cleanup = self.lease_manager.close(current_caller())
+        if not self.consumers.is_caller_a_handler:
+            wait_for_cleanup(cleanup, self.lease_manager.max_close_wait)
 
-    def _of_this_process(self) -> tuple[Transport, LeaseManager]:
+    def _of_this_process(self) -> _ProcessState:
         pid = os.getpid()
         if pid not in self._by_process:
-            transport = Transport(self.endpoints, self._retry_timeout)
-            self._by_process.setdefault(pid, (transport, LeaseManager(self.endpoints, self._retry_timeout)))
+            self._by_process.setdefault(pid, _ProcessState(self.endpoints, self._retry_timeout))
         return self._by_process[pid]
