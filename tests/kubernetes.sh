@@ -14,6 +14,8 @@ service=$(realpath -e "${1:?Usage: tests/kubernetes.sh EXECUTABLE}")
 scripts=$(realpath "$(dirname "$0")/integration/LockService.Integration.Tests/Deploy/Scripts")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+# With this trap, bash first waits for the test, which needs the directory to stop its cluster.
+trap 'exit 1' INT TERM HUP
 cd "$work"
 SERVICE=$service AS_USER='' bash -c 'source "$0/common.sh"; source "$0/kubernetes.sh"' "$scripts" < /dev/null
 echo "The cluster test passed."

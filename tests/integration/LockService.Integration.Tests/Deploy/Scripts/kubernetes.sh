@@ -127,10 +127,13 @@ changed_at=$SECONDS
 eventually client counter 2> /dev/null
 echo "Figure: a new key in a Secret was first accepted after $((SECONDS - changed_at)) s."
 
-# An upgrade, here to HTTPS, leaves the number of instances to kubectl.
-kubectl scale $instances --replicas 3
 kubectl create secret tls certificate --cert tls.crt --key tls.key
-helm upgrade lockservice deploy/helm --values "$SCRIPTS/../Values/keys-and-tls.yaml" --set replicas=null,zookeeper.storage=200Gi
+upgrade_to_https=(helm upgrade lockservice deploy/helm --values "$SCRIPTS/../Values/keys-and-tls.yaml" --set zookeeper.storage=200Gi)
+"${upgrade_to_https[@]}"
+
+# With a number in place of null, Helm 4 would report a conflict, and Helm 3 would undo the scaling.
+kubectl scale $instances --replicas 3
+"${upgrade_to_https[@]}" --set replicas=null
 wait_until_ready
 [[ $(kubectl get $instances -o jsonpath='{.spec.replicas}') == 3 ]]
 eventually prints "$value" client counter https://lockservice:8080

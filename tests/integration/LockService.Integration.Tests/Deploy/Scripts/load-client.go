@@ -4,7 +4,7 @@
 //	load-client counter    prints the counter's value
 //	load-client token      acquires and releases a lock of the holders without waiting, and prints the fencing token
 //
-// It exits with 1 if a call fails, a lease is lost, two waiters hold their lock together, or the counter is not exact.
+// It exits with 1 if a call fails, a lease is or could have been lost, two waiters hold their lock together, or the counter is not exact.
 package main
 
 import (
@@ -24,6 +24,10 @@ const (
 	holders  = 10
 	waiters  = 4
 	interval = 100 * time.Millisecond
+
+	// A holder with the default TTL renews after 10 s and gives up after 24 s. A longer pause than the difference costs the lease if it
+	// begins just before a renewal, so the test fails on it even if its own holders were lucky.
+	survivablePause = 14 * time.Second
 )
 
 var ctx = context.Background()
@@ -47,8 +51,6 @@ func runLoad() {
 	var leases []*lockservice.Lease
 	for i := 0; i < holders; i++ {
 		leases = append(leases, hold(i))
-		// Spread the renewals, which are 10 s apart, so that an outage begins just before one of them.
-		time.Sleep(10 * time.Second / holders)
 	}
 
 	var load workers
@@ -170,6 +172,9 @@ type progress struct {
 
 func (p *progress) record() {
 	pause := time.Since(p.last)
+	if pause > survivablePause {
+		log.Fatalf("No %s for %.1f s, which is long enough to cost a lease.", p.name, pause.Seconds())
+	}
 	if pause > time.Second {
 		log.Printf("No %s for %.1f s.", p.name, pause.Seconds())
 	}
