@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using LockService.Recipes.Queues.Dequeueing;
 using LockService.Recipes.Queues.Enqueueing;
 using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Indexing;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
@@ -80,7 +81,8 @@ internal sealed class LocalQueues(
             background,
             clock
         );
-        var dequeues = new DequeueLoop(cache, inbox, new ReadyWindow(cache, inbox, ttls, store), leaser, store, turns, background, clock);
+        var window = new ReadyWindow(cache, inbox, new QueueIndexWatcher(ttls, store, background, clock), ttls, store);
+        var dequeues = new DequeueLoop(cache, inbox, window, leaser, store, turns, background, clock);
         return new LocalQueue(cache, enqueues, dequeues);
     }
 }

@@ -28,6 +28,9 @@ internal sealed class ReadyRetries(TtlTimers ttls)
 
     internal bool IsEmpty => _cached.Count == 0 && _unlisted.Count == 0;
 
+    /// <summary>Whether a cached retry has a group, which it then blocks.</summary>
+    internal bool BlockAnyGroup => _cached.Keys.Any(name => name.Group is not null);
+
     /// <summary>Empties the cache. The round and <see cref="AreNext"/> remain, or frequent resets would favour the same messages.</summary>
     internal void Clear()
     {
@@ -57,14 +60,14 @@ internal sealed class ReadyRetries(TtlTimers ttls)
         IsEmpty ? [] : Listed(next).Select(name => _cached[name]).Concat(_unlisted.Count > 0 ? [null] : []);
 
     /// <summary>Reads the next delivery records, and first lists the next segment if no cached retry before it lacks its record.</summary>
-    internal async Task LoadAsync(QueueReader reader, QueueTree tree, long next, CancellationToken cancellationToken)
+    internal async Task LoadAsync(IRetryReader reader, QueueTree tree, long next, CancellationToken cancellationToken)
     {
         IEnumerable<MessageName> WithoutRecord() => Listed(next).Where(name => _cached[name] is null);
 
         if (_unlisted.Count > 0 && !WithoutRecord().Any())
         {
             SegmentName segment = _unlisted.MinBy(RankOf);
-            MessageName[] listed = await reader.ListAsync(QueueFolder.Retryable, segment, cancellationToken);
+            MessageName[] listed = await reader.ListRetriesAsync(segment, cancellationToken);
             await ttls.ObserveAsync(tree, listed, cancellationToken);
             Array.ForEach(listed, name => _cached.TryAdd(name, null));
             _unlisted.Remove(segment);

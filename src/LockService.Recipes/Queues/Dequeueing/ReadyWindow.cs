@@ -1,5 +1,6 @@
 using System.Text;
 using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Indexing;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
@@ -23,11 +24,14 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// deliveries</em>. A retry already blocks its group, so only first deliveries are held back by <see cref="MessageGroups"/>.</para>
 /// <para>Invariant: each priority has a message number, its <em>bound</em>, such that the window knows every ready first delivery with a
 /// lower number. Loading a segment raises the bound.</para>
+/// <para>Every return by another instance resets the window, which would then read all blocked messages again. So once it has met a
+/// blocked group, it opens a <see cref="QueueIndex"/>, which outlasts resets. While the index is open, it supplies the first deliveries of
+/// each write. The window then lacks the messages that wait behind them, so it discards these first deliveries before any update.</para>
 /// <para>Threading: the dequeue loop owns the window. Other threads post to the <see cref="QueueInbox"/>, and the loop applies
 /// their updates in <see cref="CatchUp"/>. Loading a segment does not advance the tail that the window describes, so a stream of changes
 /// cannot keep the loop loading forever.</para>
 /// </remarks>
-internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers ttls, QueueStore store)
+internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueIndexWatcher indexWatcher, TtlTimers ttls, QueueStore store)
 {
     /// <summary>
     /// The limit on cached messages per priority. Messages that this instance enqueues beyond the limit are not cached, and are read from
@@ -62,6 +66,12 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     private ZooKeeperClient? _client;
     private int _bodyBytes;
 
+    /// <summary>Whether the first deliveries are the result of a search of the index.</summary>
+    private bool _isFromIndex;
+
+    /// <summary>Whether the last load met a blocked group, so that the next load opens the index.</summary>
+    private bool _hasMetBlockedGroup;
+
     /// <summary>
     /// The segments of <see cref="QueueFolder.Retryable"/> at the last reset. They outlast their retries, so a refresh reads their sizes in
     /// the same round trip as the tail, and a queue whose retries are over needs no round trip for them.
@@ -78,6 +88,11 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
     /// <summary>Applies the queued updates, and takes over the latest tail that this instance knows.</summary>
     internal void CatchUp()
     {
+        if (_isFromIndex)
+        {
+            ClearFirstDeliveries();
+        }
+
         ApplyUpdates();
 
         // Take the tail after the updates. It then includes every message that was enqueued before the messages that the updates have added.
@@ -229,10 +244,31 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             return false;
         }
 
+        bool isIndexed = await indexWatcher.TryUseAsync(client, tail.Tree, index => LoadFromIndexAsync(index, gap, cancellationToken));
+        if (isIndexed)
+        {
+            return true;
+        }
+
+        if (_isFromIndex)
+        {
+            // The index has just been closed. Reading on from its bounds could offer a message ahead of an earlier one of its group.
+            ClearFirstDeliveries();
+            return true;
+        }
+
+        if (_hasMetBlockedGroup)
+        {
+            _hasMetBlockedGroup = false;
+            await indexWatcher.OpenAsync(client, tail, cancellationToken);
+            return true;
+        }
+
         int priority = gap.Priority;
         if (gap.IsInRetries)
         {
             await _retries[priority].LoadAsync(store.ReaderOf(client, tail.Tree), tail.Tree, _next[priority], cancellationToken);
+            _hasMetBlockedGroup = _retries[priority].BlockAnyGroup;
             return true;
         }
 
@@ -247,6 +283,38 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         return true;
     }
 
+    /// <summary>Loads the next retries of a priority, or replaces the first deliveries of all priorities.</summary>
+    private async Task LoadFromIndexAsync(QueueIndex index, WindowGap gap, CancellationToken cancellationToken)
+    {
+        if (gap.IsInRetries)
+        {
+            await _retries[gap.Priority].LoadAsync(index, Tail!.Tree, _next[gap.Priority], cancellationToken);
+            return;
+        }
+
+        List<ReadyMessage>? found = await index.SearchAsync(gap.Wanted, _next, cancellationToken);
+        if (found is null)
+        {
+            return;
+        }
+
+        ClearFirstDeliveries();
+        _isFromIndex = true;
+        foreach (ReadyMessage message in found)
+        {
+            Offer(message);
+        }
+
+        _next.CopyTo(_bound, 0);
+        if (found.Count == gap.Wanted)
+        {
+            // The search stopped at this message.
+            MessageName last = found[^1].Name;
+            _bound[last.Priority] = last.Number + 1;
+            Array.Clear(_bound, 0, last.Priority);
+        }
+    }
+
     /// <summary>Adds a priority's messages to <paramref name="taken"/>, alternating between retries and first deliveries.</summary>
     private WindowGap? TakeOfPriority(int priority, int max, bool retriesFirst, List<ReadyMessage> taken)
     {
@@ -258,7 +326,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             {
                 if (retries.Dequeue() is not { } retry)
                 {
-                    return new WindowGap(priority, IsInRetries: true);
+                    return new WindowGap(priority, IsInRetries: true, max);
                 }
 
                 taken.Add(new ReadyMessage(retry.Name, retry));
@@ -272,7 +340,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
             }
             else if (_bound[priority] < _next[priority])
             {
-                return new WindowGap(priority, IsInRetries: false);
+                return new WindowGap(priority, IsInRetries: false, max);
             }
             else if (retries.Count == 0)
             {
@@ -411,6 +479,8 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         {
             Add(new ReadyMessage(back.Name, back));
         }
+
+        _hasMetBlockedGroup = blocking.Count > 0;
     }
 
     /// <summary>Offers a ready message to dequeues, or holds it back if another message of its group comes first.</summary>
@@ -577,18 +647,28 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, TtlTimers
         }
     }
 
-    private void Reset(ZooKeeperClient? client, Stat? returns)
+    private void ClearFirstDeliveries()
     {
         Array.ForEach(_ready, ready => ready.Clear());
-        Array.ForEach(_retries, retries => retries.Clear());
         Array.Clear(_bound);
-        Array.Clear(_next);
         _groups.Clear();
         _bodyBytes = 0;
+        _isFromIndex = false;
+    }
+
+    private void Reset(ZooKeeperClient? client, Stat? returns)
+    {
+        indexWatcher.OnWindowReset();
+        ClearFirstDeliveries();
+        Array.ForEach(_retries, retries => retries.Clear());
+        Array.Clear(_next);
         (_client, Tail) = (client, null);
         (_returnsVersion, _returnsZxid) = (returns?.Version ?? 0, returns?.ModifiedZxid ?? 0);
     }
 }
 
 /// <summary>The messages that a <see cref="ReadyWindow"/> must load next: the retries or the first deliveries of a priority.</summary>
-internal readonly record struct WindowGap(int Priority, bool IsInRetries);
+/// <param name="Priority">The priority.</param>
+/// <param name="IsInRetries">Whether its retries are missing, rather than its first deliveries.</param>
+/// <param name="Wanted">How many messages the dequeues want in all.</param>
+internal readonly record struct WindowGap(int Priority, bool IsInRetries, int Wanted);

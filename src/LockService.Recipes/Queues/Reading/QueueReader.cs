@@ -6,10 +6,13 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queues.Reading;
 
 /// <summary>Reads the znodes of one queue on one session, through <see cref="BatchedReads"/> and by default without a sync.</summary>
-internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, ZooKeeperClient client, QueueTree tree)
+internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, ZooKeeperClient client, QueueTree tree) : IRetryReader
 {
     /// <summary>The number of directories whose sizes are read in one request.</summary>
     private const int SizesAtOnce = 500;
+
+    /// <summary>The number of shards of groups that are listed in one request.</summary>
+    private const int ShardsAtOnce = 128;
 
     private static readonly QueueFolder[] s_all = Enum.GetValues<QueueFolder>();
 
@@ -25,14 +28,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     internal async Task<SegmentName[]> ListAsync(QueueFolder folder, CancellationToken cancellationToken)
     {
         DirectoryListing? listed = await reads.ListAsync(client, tree.Folder(folder), latest: false, cancellationToken);
-        return
-        [
-            .. (listed?.Names ?? [])
-                .Select(SegmentName.Parse)
-                .OfType<SegmentName>()
-                .OrderByDescending(segment => segment.Priority)
-                .ThenBy(segment => segment.Index),
-        ];
+        return [.. (listed?.Names ?? []).Select(SegmentName.Parse).OfType<SegmentName>().Order(SegmentName.DeliveryOrder)];
     }
 
     /// <summary>
@@ -65,9 +61,26 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
         return new SegmentSizes(sizes);
     }
 
-    /// <summary>Lists the messages of a segment in one folder.</summary>
-    internal async Task<MessageName[]> ListAsync(QueueFolder folder, SegmentName segment, CancellationToken cancellationToken) =>
-        [.. MessageName.ParseAll((await reads.ListAsync(client, tree.Segment(folder, segment), latest: false, cancellationToken))?.Names)];
+    public async Task<MessageName[]> ListRetriesAsync(SegmentName segment, CancellationToken cancellationToken)
+    {
+        string path = tree.Segment(QueueFolder.Retryable, segment);
+        DirectoryListing? listed = await reads.ListAsync(client, path, latest: false, cancellationToken);
+        return [.. MessageName.ParseAll(listed?.Names)];
+    }
+
+    /// <summary>Lists the digests of the blocked groups.</summary>
+    internal async Task<List<string>> ListBlockedGroupsAsync(CancellationToken cancellationToken)
+    {
+        DirectoryListing? shards = await reads.ListAsync(client, tree.Groups, latest: false, cancellationToken);
+        List<string> groups = [];
+        foreach (string[] paths in (shards?.Names ?? []).Select(shard => $"{tree.Groups}/{shard}").Chunk(ShardsAtOnce))
+        {
+            DirectoryListing?[] found = await reads.ListAsync(client, paths, latest: false, cancellationToken);
+            groups.AddRange(found.SelectMany(shard => shard?.Names ?? []));
+        }
+
+        return groups;
+    }
 
     /// <summary>Lists the messages of a segment in every folder.</summary>
     internal async Task<SegmentContent> ReadAsync(SegmentName segment, CancellationToken cancellationToken)
@@ -77,8 +90,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
         return new SegmentContent([.. found.Select(directory => MessageName.ParseAll(directory?.Names).ToHashSet())]);
     }
 
-    /// <summary>Reads the delivery records of messages. Messages without a readable record are left out.</summary>
-    internal async Task<IEnumerable<VersionedDelivery>> ReadDeliveriesAsync(
+    public async Task<IEnumerable<VersionedDelivery>> ReadDeliveriesAsync(
         IReadOnlyCollection<MessageName> names,
         CancellationToken cancellationToken
     ) => (await WithDeliveriesAsync(names, cancellationToken)).Select(message => message.Delivery).OfType<VersionedDelivery>();
@@ -165,13 +177,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     internal async Task<IReadOnlyList<ReadyMessage>> ReadReadyAsync(SegmentContent content, CancellationToken cancellationToken)
     {
         IEnumerable<VersionedDelivery> returned = await ReadDeliveriesAsync(content.On(QueueFolder.Returned), cancellationToken);
-        return
-        [
-            .. content.On(QueueFolder.Messages).Except(content.On(QueueFolder.Deliveries)).Select(name => new ReadyMessage(name, null)),
-            .. returned
-                .Where(delivery => delivery.Record.MarkerFolder == QueueFolder.Returned)
-                .Select(delivery => new ReadyMessage(delivery.Name, delivery)),
-        ];
+        return [.. ReadyMessage.FirstDeliveries(content.On(QueueFolder.Messages), content.On(QueueFolder.Deliveries), returned)];
     }
 }
 

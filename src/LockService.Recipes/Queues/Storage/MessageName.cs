@@ -109,6 +109,10 @@ internal readonly record struct SegmentName(int Priority, long Index)
     /// <summary>The number of message numbers in a segment.</summary>
     internal const int Size = 1_024;
 
+    /// <summary>Orders segments by descending priority, then by index.</summary>
+    internal static IComparer<SegmentName> DeliveryOrder { get; } =
+        Comparer<SegmentName>.Create((left, right) => (right.Priority, left.Index).CompareTo((left.Priority, right.Index)));
+
     /// <summary>The first message number after the segment.</summary>
     internal long End => (Index + 1) * Size;
 

@@ -107,6 +107,21 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// <summary>The znode that exists while a message blocks this message's group. Its data is the blocking message's name.</summary>
     internal string Group(MessageName name) => $"{Groups}/{name.Group.AsSpan(0, 2)}/{name.Group}";
 
+    /// <summary>The digest in the path of a <see cref="Group"/> znode; null for any other path below <see cref="Backlog"/>.</summary>
+    internal string? ParseGroup(string path) => path[Backlog.Length..].Split('/') is ["", "groups", _, string group] ? group : null;
+
+    /// <summary>Parses the path of a <see cref="Node"/>; null for any other path below <see cref="Backlog"/>.</summary>
+    internal (QueueFolder Folder, MessageName Name)? ParseNode(string path)
+    {
+        if (path[Backlog.Length..].Split('/') is not ["", string folder, _, string node])
+        {
+            return null;
+        }
+
+        int index = Array.IndexOf(s_folders, folder);
+        return index >= 0 && MessageName.Parse(node) is { } name ? ((QueueFolder)index, name) : null;
+    }
+
     /// <summary>
     /// Starts a write that fails if the queue has been deleted. If the <see cref="TailRecord.PauseVersion"/> that the caller has read is
     /// given, the write also fails if the queue has been paused or resumed since that read.

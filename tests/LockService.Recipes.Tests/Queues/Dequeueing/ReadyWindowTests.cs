@@ -2,11 +2,13 @@ using System.Runtime.CompilerServices;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Dequeueing;
 using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Indexing;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -146,7 +148,9 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     private async Task<ReadyWindow> OpenAsync(TestInstance instance)
     {
         QueueStore store = instance.Get<QueueStore>();
-        var window = new ReadyWindow(new CachedQueue("q", store), _inbox, instance.Get<TtlTimers>(), store);
+        TtlTimers ttls = instance.Get<TtlTimers>();
+        var indexWatcher = new QueueIndexWatcher(ttls, store, instance.Get<BackgroundWork>(), TimeProvider.System);
+        var window = new ReadyWindow(new CachedQueue("q", store), _inbox, indexWatcher, ttls, store);
         Assert.True(await window.RefreshAsync(instance.Sessions.Current, latest: true, default));
         return window;
     }

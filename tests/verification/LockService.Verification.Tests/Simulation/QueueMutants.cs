@@ -37,6 +37,55 @@ internal static class QueueMutants
             "A first delivery comes next after a retry.",
             new(Queues + "Dequeueing/ReadyRetries.cs", "AreNext = !message.IsRetry;", "AreNext = true;")
         ),
+        Of(
+            "index-outlasts-connection",
+            "The index is closed when its watch may have lost events.",
+            new(
+                Queues + "Indexing/QueueIndexWatcher.cs",
+                "WatchEventType.Gap or WatchEventType.SessionEnded",
+                "WatchEventType.SessionEnded"
+            )
+        ),
+        Of(
+            "index-used-before-its-events",
+            "The buffered events are applied before each use of the index.",
+            new(Queues + "Indexing/QueueIndexWatcher.cs", "ApplyEvents(); if (_open?.Client", "if (_open?.Client")
+        ),
+        Of(
+            "index-ignores-blocked-group",
+            "The index offers no message of a group that has become blocked.",
+            new(Queues + "Indexing/QueueIndex.cs", "_blockedGroups.TryAdd(group, null);", "")
+        ),
+        Of(
+            "index-skips-unblocked-group",
+            "A segment is searched again when one of its groups is unblocked.",
+            new(Queues + "Indexing/QueueIndex.cs", "segment.IsSkipped = false;", "")
+        ),
+        Of(
+            "index-skips-changed-segment",
+            "A segment is searched again when one of its messages changes.",
+            new(Queues + "Indexing/IndexedSegment.cs", "IsSkipped = false;", "")
+        ),
+        Of(
+            "index-keeps-changed-record",
+            "A delivery record is read again after its message has changed.",
+            new(Queues + "Indexing/QueueIndex.cs", "_records.Remove(name);", "")
+        ),
+        Of(
+            "index-holds-back-blocking-message",
+            "A returned message is not held back by the group that it blocks.",
+            new(Queues + "Indexing/QueueIndex.cs", "!message.BlocksGroup &&", "")
+        ),
+        Of(
+            "index-offers-group-twice",
+            "A search finds at most one message of each group.",
+            new(Queues + "Indexing/QueueIndex.cs", "isFirstOfGroup || message.Name.Group is null", "true")
+        ),
+        Of(
+            "window-keeps-search-result",
+            "The window discards the result of a search before it applies updates.",
+            new(Queues + "Dequeueing/ReadyWindow.cs", "_isFromIndex = true;", "")
+        ),
     ];
 
     private static (Mutant, string?) Of(string name, string guard, Edit edit) =>

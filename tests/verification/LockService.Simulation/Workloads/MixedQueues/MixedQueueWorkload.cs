@@ -68,6 +68,9 @@ internal sealed class MixedQueueWorkload : IWorkload
 
         /// <summary>Some messages are returned again and again until the queue is drained.</summary>
         EndlessRetries,
+
+        /// <summary>With <see cref="Groups"/>, every message has a group, so that most dequeues must pass blocked messages.</summary>
+        OnlyGroups,
     }
 
     private Moment Now => new(_client.Now, _cluster.Server.Witness.Zxid);
@@ -270,10 +273,20 @@ internal sealed class MixedQueueWorkload : IWorkload
         new(
             $"m{++_bodies}",
             Uses(Feature.Priorities) ? _random.Next(1, 4) : 0,
-            Uses(Feature.Groups) ? $"group {_random.Next(2)}" : null,
+            NewGroup(),
             Uses(Feature.Deduplication) ? $"key {_random.Next(_features.Contains(Feature.UntilAcked) ? 2 : 20)}" : null,
             Uses(Feature.Delays) ? _client.Between(1, 500) : TimeSpan.Zero
         );
+
+    private string? NewGroup()
+    {
+        if (_features.Contains(Feature.Groups) && _features.Contains(Feature.OnlyGroups))
+        {
+            return $"group {_random.Next(4)}";
+        }
+
+        return Uses(Feature.Groups) ? $"group {_random.Next(2)}" : null;
+    }
 
     private static QueueStep.Ack AckOf(LeasedMessage message) => new(Encoding.ASCII.GetString(message.Body.Span), message.LeaseId);
 

@@ -1,0 +1,264 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Indexing;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
+using LockService.Store.Documents;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Indexing;
+
+/// <summary>Tests the cost and the order of dequeues that use a <see cref="QueueIndex"/>, and its <see cref="QueueIndexWatcher"/>.</summary>
+public sealed class QueueIndexTests
+{
+    private const int MaxBytesPerDelivery = 20_000;
+
+    private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
+
+    public enum Outage
+    {
+        /// <summary>The first message of each group waits for its retry.</summary>
+        Backoff,
+
+        /// <summary>The first message of each group is a ready retry, and fails whenever it is delivered.</summary>
+        Retries,
+
+        /// <summary>The first message of each group stays leased.</summary>
+        HungConsumers,
+
+        /// <summary>Like <see cref="Backoff"/>, but the blocked messages were delayed, and therefore have delivery records.</summary>
+        AfterDelays,
+    }
+
+    [Theory]
+    [InlineData(Outage.Backoff)]
+    [InlineData(Outage.Retries)]
+    [InlineData(Outage.HungConsumers)]
+    [InlineData(Outage.AfterDelays)]
+    public Task Deliveries_at_two_instances_do_not_read_the_blocked_messages_again(Outage outage) =>
+        Scenario.RunAsync(cluster => CheckCostAsync(cluster, outage, groups: 200));
+
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData(Outage.Backoff, 3_000)]
+    [InlineData(Outage.Retries, 3_000)]
+    [InlineData(Outage.Backoff, 20_000)]
+    public Task Deliveries_stay_cheap_with_thousands_of_blocked_groups(Outage outage, int groups) =>
+        Scenario.RunAsync(cluster => CheckCostAsync(cluster, outage, groups));
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(30)]
+    public Task Group_that_another_instance_unblocks_continues_in_order_also_after_a_disconnection(int disconnectedSeconds) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            QueueRecipe indexed = cluster.Start(network: network).Queues;
+            QueueRecipe other = cluster.Start().Queues;
+
+            // Each priority has its own segment, so the acknowledgement changes no segment of the group's other messages.
+            await EnqueueAsync(other, [Message(1, "a") with { Priority = 2 }, Message(2, "a") with { Priority = 1 }, Message(3, "a")]);
+            LeasedMessage first = Assert.Single(await DequeueAsync(other));
+            await OpenIndexAsync(indexed, other);
+            if (disconnectedSeconds > 0)
+            {
+                network.Refuse(TimeSpan.FromSeconds(disconnectedSeconds));
+                network.Cut();
+            }
+
+            Assert.Empty(await other.AckAsync("q", [first.LeaseId], default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2 * disconnectedSeconds));
+
+            Assert.Equal([2], (await DequeueAsync(indexed)).Select(TestMessages.Number));
+        });
+
+    [Fact]
+    public Task Group_that_is_unblocked_at_any_moment_while_the_index_opens_continues() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe indexed = cluster.StartDistant(1, latencyMs: 10)[0].Queues;
+            QueueRecipe other = cluster.Start().Queues;
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            for (int ackAfterMs = 0; ackAfterMs < 300; ackAfterMs += 10)
+            {
+                string name = $"q{ackAfterMs}";
+                NewMessage[] messages = [Message(1, "a") with { Priority = 1 }, Message(2, "a") with { Priority = 1 }, Message(3, "a")];
+                await other.EnqueueAsync(name, messages, null, default);
+                LeasedMessage first = Assert.Single(await other.DequeueAsync(name, 1, TimeSpan.Zero, s_hour, default));
+                Task<IReadOnlyList<LeasedMessage>> waiting = indexed.DequeueAsync(name, 1, TimeSpan.FromSeconds(5), s_hour, default);
+
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(ackAfterMs));
+                Assert.Empty(await other.AckAsync(name, [first.LeaseId], default));
+
+                Assert.Equal([2], (await waiting).Select(TestMessages.Number));
+            }
+        });
+
+    [Fact]
+    public Task Events_are_applied_only_between_two_uses_of_the_index() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination instance = cluster.Start();
+            await EnqueueAsync(instance.Queues, [Message(1, "a")]);
+            QueueStore store = instance.Get<QueueStore>();
+            VersionedTail tail = (await new CachedQueue("q", store).FindAsync(cluster.Observer, default))!;
+            var watcher = new QueueIndexWatcher(instance.Get<TtlTimers>(), store, instance.Get<BackgroundWork>(), cluster.Clock);
+            await watcher.OpenAsync(cluster.Observer, tail, default);
+            List<int> blockedGroups = [];
+
+            Assert.True(await watcher.TryUseAsync(cluster.Observer, tail.Tree, DequeueAndCountAsync));
+            Assert.True(await watcher.TryUseAsync(cluster.Observer, tail.Tree, DequeueAndCountAsync));
+
+            Assert.Equal([0, 1], blockedGroups);
+
+            async Task DequeueAndCountAsync(QueueIndex index)
+            {
+                await DequeueAsync(instance.Queues);
+                await cluster.PassAsync(TimeSpan.FromSeconds(2));
+                blockedGroups.Add(index.Count);
+            }
+        });
+
+    [Fact]
+    public Task Expired_blocker_unblocks_its_group_although_the_instance_with_its_timer_has_stopped() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            Coordination indexed = cluster.Start(options => options with { SweepInterval = s_hour });
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
+            await using (Coordination other = cluster.Start(options => options with { SweepInterval = s_hour }))
+            {
+                // Group a opens the index before a dequeue reaches group b.
+                NewMessage urgent = Message(0, "a") with { Priority = 2 };
+                NewMessage expiring = Message(1, "b") with { Priority = 1, TimeToLive = TimeSpan.FromSeconds(10) };
+                await EnqueueAsync(other.Queues, [urgent, urgent, expiring, Message(2, "b")]);
+                IReadOnlyList<LeasedMessage> heads = await DequeueAsync(other.Queues);
+                Assert.Empty(await other.Queues.NackAsync("q", [heads[1].LeaseId], s_hour, default));
+            }
+
+            IReadOnlyList<LeasedMessage> next = await indexed.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(20), s_hour, default);
+
+            Assert.Equal([2], next.Select(TestMessages.Number));
+        });
+
+    [Fact]
+    public Task Recreated_queue_does_not_use_the_index_of_the_deleted_queue() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe indexed, QueueRecipe other) = (cluster.Start().Queues, cluster.Start().Queues);
+            await BlockGroupsAsync(cluster, other, Outage.HungConsumers, groups: 1);
+            await OpenIndexAsync(indexed, other);
+
+            await other.RemoveAsync("q", StateCondition.None, null, default);
+            await EnqueueAsync(other, [Message(7, "blocked 0")]);
+
+            Assert.Equal([7], (await DequeueAsync(indexed)).Select(TestMessages.Number));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Unused_index_removes_its_watch_after_ten_minutes_or_after_many_events(bool isBusy) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using Coordination indexed = cluster.StartWithoutSweeps();
+            await using Coordination other = cluster.StartWithoutSweeps();
+            await BlockGroupsAsync(cluster, other.Queues, Outage.HungConsumers, groups: 1);
+            await OpenIndexAsync(indexed.Queues, other.Queues);
+            await cluster.PassAsync(TimeSpan.FromSeconds(10));
+            int withIndex = cluster.WatchCount;
+
+            await EnqueueAsync(other.Queues, Enumerable.Repeat(Message(1, null) with { Priority = 1 }, isBusy ? SegmentName.Size : 0));
+            await cluster.PassAsync(isBusy ? TimeSpan.FromSeconds(2) : TimeSpan.FromMinutes(10));
+
+            Assert.Equal(withIndex - 1, cluster.WatchCount);
+        });
+
+    /// <summary>Counts the bytes from ZooKeeper at two new instances after their first deliveries, and again after a reconnect.</summary>
+    private static async Task CheckCostAsync(VirtualCluster cluster, Outage outage, int groups)
+    {
+        Coordination producer = cluster.Start();
+        await BlockGroupsAsync(cluster, producer.Queues, outage, groups);
+        await EnqueueAsync(producer.Queues, Enumerable.Range(1, 100).Select(number => Message(number, $"healthy {number % 20}")));
+        VirtualNetwork network = cluster.NewNetwork();
+        await using Coordination one = cluster.StartWithoutSweeps(network: network);
+        await using Coordination two = cluster.StartWithoutSweeps(network: network);
+        QueueRecipe[] consumers = [one.Queues, one.Queues, one.Queues, two.Queues, two.Queues, two.Queues];
+
+        await CheckAsync();
+        network.Cut();
+        await CheckAsync();
+
+        async Task CheckAsync()
+        {
+            await Task.WhenAll(consumers.Select(queues => ConsumeAsync(queues, deliveries: 3)));
+            long before = network.BytesReceived;
+            await Task.WhenAll(consumers.Select(queues => ConsumeAsync(queues, deliveries: 4)));
+            Assert.InRange((network.BytesReceived - before) / (4 * consumers.Length), 0, MaxBytesPerDelivery);
+        }
+    }
+
+    /// <summary>Enqueues three messages with the number 0 for each group, and leases the first.</summary>
+    private static async Task BlockGroupsAsync(VirtualCluster cluster, QueueRecipe queues, Outage outage, int groups)
+    {
+        TimeSpan delay = TimeSpan.FromSeconds(outage == Outage.AfterDelays ? 1 : 0);
+        await EnqueueAsync(queues, Enumerable.Range(0, 3 * groups).Select(i => Message(0, $"blocked {i / 3}") with { Delay = delay }));
+        await cluster.PassAsync(2 * delay);
+        List<LeasedMessage> heads = [];
+        while (heads.Count < groups)
+        {
+            heads.AddRange(await DequeueAsync(queues));
+        }
+
+        if (outage == Outage.HungConsumers)
+        {
+            return;
+        }
+
+        foreach (string[] leases in heads.Select(head => head.LeaseId).Chunk(100))
+        {
+            Assert.Empty(await queues.NackAsync("q", leases, outage == Outage.Retries ? TimeSpan.Zero : s_hour, default));
+        }
+    }
+
+    /// <summary>Makes an instance load twice from a queue whose messages are all blocked, which opens its index.</summary>
+    private static async Task OpenIndexAsync(QueueRecipe indexed, QueueRecipe other)
+    {
+        Assert.Empty(await DequeueAsync(indexed));
+        await EnqueueAsync(other, [Message(-1, null)]);
+        Assert.Single(await DequeueAsync(indexed));
+    }
+
+    /// <summary>Fails the messages with the number 0, and acknowledges the others.</summary>
+    private static async Task ConsumeAsync(QueueRecipe queues, int deliveries)
+    {
+        for (int i = 0; i < deliveries; i++)
+        {
+            LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_hour, default));
+            if (TestMessages.Number(message) == 0)
+            {
+                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], TimeSpan.Zero, default));
+            }
+            else
+            {
+                Assert.Empty(await queues.AckAsync("q", [message.LeaseId], default));
+            }
+        }
+    }
+
+    private static async Task EnqueueAsync(QueueRecipe queues, IEnumerable<NewMessage> messages)
+    {
+        foreach (NewMessage[] batch in messages.Chunk(100))
+        {
+            await queues.EnqueueAsync("q", batch, null, default);
+        }
+    }
+
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues) =>
+        queues.DequeueAsync("q", 100, TimeSpan.Zero, s_hour, default);
+
+    private static NewMessage Message(int number, string? group) => new(TestMessages.Bodies(number)[0]) { GroupId = group };
+}
