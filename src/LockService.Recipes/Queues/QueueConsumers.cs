@@ -59,16 +59,19 @@ internal sealed class QueueConsumers(
                     Draining = lifetime.Draining,
                 };
 
+                if (record is null)
+                {
+                    return WaitForMessagesAsync(queue, request, wait, cancellationToken);
+                }
+
                 // Even a dequeue that does not wait reads its record. Otherwise a burst of retries would take the same message one after the
                 // other, and each would fail a write.
-                return record is null
-                    ? WaitForMessagesAsync(queue, request, wait, cancellationToken)
-                    : idempotency.WaitUnlessRecordedAsync(
-                        record,
-                        stop => WaitForMessagesAsync(queue, request, wait, stop),
-                        deadline,
-                        cancellationToken
-                    );
+                return idempotency.WaitUnlessRecordedAsync(
+                    record,
+                    stop => WaitForMessagesAsync(queue, request, wait, stop),
+                    deadline,
+                    cancellationToken
+                );
             },
             async (outcome, deadline) => (await leases.ReplayAsync(queue.Cache, QueueOutcome.Parse(outcome.Json), lease, deadline), true)
         );
@@ -132,14 +135,33 @@ internal sealed class QueueConsumers(
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using IDisposable? reservation = wait > TimeSpan.Zero ? Waiters.Reserve() : null;
+        using IDisposable? reservation = ReserveIfWaiting(wait);
         using CancellationTokenRegistration draining = request.Draining.Register(queue.Dequeues.Wake);
+        using CancellationTokenRegistration overdue = AbandonAtDrainDeadline(request, wait);
+        queue.Dequeues.Add(request);
+        return await request.WaitAsync(cancellationToken);
+    }
 
+    private WaiterLimit.Reservation? ReserveIfWaiting(TimeSpan wait)
+    {
+        if (wait > TimeSpan.Zero)
+        {
+            return Waiters.Reserve();
+        }
+
+        return null;
+    }
+
+    private CancellationTokenRegistration AbandonAtDrainDeadline(PendingDequeue request, TimeSpan wait)
+    {
         // The loop hangs while ZooKeeper is unavailable, and must not hold up a drain. A request that arrives during a shutdown still waits
         // for the loop, because a message may be ready for it.
         bool mayAbandon = wait > TimeSpan.Zero && !lifetime.Stopping.IsCancellationRequested;
-        using CancellationTokenRegistration overdue = mayAbandon ? lifetime.DrainDeadline.Register(request.Drain) : default;
-        queue.Dequeues.Add(request);
-        return await request.WaitAsync(cancellationToken);
+        if (!mayAbandon)
+        {
+            return default;
+        }
+
+        return lifetime.DrainDeadline.Register(request.Drain);
     }
 }

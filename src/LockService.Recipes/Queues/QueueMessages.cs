@@ -154,11 +154,13 @@ internal sealed class QueueMessages(
     public async Task<Subscription<QueueEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
     {
         string path = queues.GetOrAdd(name).Cache.Pointer;
+        var listener = await feeds.ListenAsync(path, () => new DeadLetterFeed(name, path), cancellationToken);
         return new Subscription<QueueEvent>(
-            await feeds.ListenAsync(path, () => new DeadLetterFeed(name, path), cancellationToken),
-            async token => new QueueEvent(QueueEventType.Resync, name)
+            listener,
+            async token =>
             {
-                State = await queueListing.ReadAsync(name, token) ?? new QueueState(name, new QueueSettings()),
+                QueueState? state = await queueListing.ReadAsync(name, token);
+                return new QueueEvent(QueueEventType.Resync, name) { State = state ?? new QueueState(name, new QueueSettings()) };
             },
             lastEventId
         );

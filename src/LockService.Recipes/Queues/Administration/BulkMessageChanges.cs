@@ -70,18 +70,20 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         try
         {
             DeliveryTransition[] last = [];
-            foreach (
-                SegmentName segment in await store.ReadAsync(tree, (reader, token) => reader.ListAsync(folder, token), cancellationToken)
-            )
+            SegmentName[] segments = await store.ReadAsync(tree, (reader, token) => reader.ListAsync(folder, token), cancellationToken);
+            foreach (SegmentName segment in segments)
             {
                 if (record?.Collided == true || wanted?.Any(name => name.Segment == segment) == false)
                 {
                     continue;
                 }
 
-                IEnumerable<DeliveryTransition> found = (
-                    await store.ReadAsync(tree, (reader, token) => FindAsync(reader, tree, segment, states, token), cancellationToken)
-                )
+                IReadOnlyList<ReadyMessage> messages = await store.ReadAsync(
+                    tree,
+                    (reader, token) => FindAsync(reader, tree, segment, states, token),
+                    cancellationToken
+                );
+                IEnumerable<DeliveryTransition> found = messages
                     .Where(message => wanted?.Contains(message.Name) != false)
                     .Select(message => new DeliveryTransition(message, next(message.Delivery?.Record)));
                 foreach (DeliveryTransition[] chunk in found.Chunk(TransitionWriter.MaxPerWrite))
@@ -116,7 +118,12 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         // that they share round trips. Redriven messages must become ready oldest first, so they are sent one at a time.
         async Task MoveAsync(DeliveryTransition[] chunk)
         {
-            if (chunk.Length == 0 || await TryCommitAsync(chunk, isLast: false))
+            if (chunk.Length == 0)
+            {
+                return;
+            }
+
+            if (await TryCommitAsync(chunk, isLast: false))
             {
                 done += chunk.Length;
                 return;
@@ -134,7 +141,11 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
                         .ThenBy(write => write.Exception?.InnerException is not OutcomeUnknownException)
                 )
                 {
-                    done += await write ? 1 : 0;
+                    bool isCommitted = await write;
+                    if (isCommitted)
+                    {
+                        done++;
+                    }
                 }
             }
         }

@@ -35,10 +35,13 @@ internal sealed class MessageChanges(
         CancellationToken cancellationToken
     )
     {
+        if (priority is null)
+        {
+            return transactions.ChangeMessagesAsync(queue.Pointer, _ => PlanAsync(), deadline, cancellationToken);
+        }
+
         // A new priority needs a new message number, and assigning a number writes the queue's tail znode.
-        return priority is null
-            ? transactions.ChangeMessagesAsync(queue.Pointer, _ => PlanAsync(), deadline, cancellationToken)
-            : transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<(MessageChange, string)>> PlanAsync()
         {
@@ -111,7 +114,8 @@ internal sealed class MessageChanges(
     /// <returns>Null if the message does not exist, or if its TTL has expired and it is not leased.</returns>
     private async Task<(VersionedTail Tail, ReadyMessage Message)?> FindAsync(CachedQueue queue, string messageId, Deadline deadline)
     {
-        if (await queue.FindAsync(deadline) is not { } tail || DeliveryId.MessageOf(tail.Tree.Incarnation, messageId) is not { } name)
+        VersionedTail? tail = await queue.FindAsync(deadline);
+        if (tail is null || DeliveryId.MessageOf(tail.Tree.Incarnation, messageId) is not { } name)
         {
             return null;
         }
@@ -164,7 +168,8 @@ internal sealed class MessageChanges(
         QueueTree tree = tail.Tree;
         NodeData?[] body = await store.ReadAsync(tree, (reader, token) => reader.ReadBodiesAsync([message.Name], token), deadline);
         long[] next = [.. tail.Record.Next];
-        MessageName name = message.Name with { Priority = priority, Number = next[priority]++, Nonce = MessageName.NewNonce() };
+        MessageName name = message.Name with { Priority = priority, Number = next[priority], Nonce = MessageName.NewNonce() };
+        next[priority]++;
         string id = DeliveryId.MessageId(tree.Incarnation, name);
 
         // A deduplication key stores the id that the message had when it was enqueued, and would not find the message under its new id. So

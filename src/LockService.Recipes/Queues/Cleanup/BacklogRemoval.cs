@@ -23,7 +23,8 @@ internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipeline
         {
             foreach (string segment in await ChildrenAsync(folder, cancellationToken))
             {
-                foreach (string[] nodes in (await ChildrenAsync(segment, cancellationToken)).Chunk(DeletedAtOnce))
+                string[] children = await ChildrenAsync(segment, cancellationToken);
+                foreach (string[] nodes in children.Chunk(DeletedAtOnce))
                 {
                     await DeleteAsync(tree, nodes, cancellationToken);
                 }
@@ -35,8 +36,11 @@ internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipeline
         await DeleteAsync(tree, [.. folders, tree.Returns, tree.Backlog], cancellationToken);
     }
 
-    private async Task<string[]> ChildrenAsync(string path, CancellationToken cancellationToken) =>
-        [.. (await store.GetNamesAsync(path, cancellationToken)).Select(name => $"{path}/{name}")];
+    private async Task<string[]> ChildrenAsync(string path, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<string> names = await store.GetNamesAsync(path, cancellationToken);
+        return [.. names.Select(name => $"{path}/{name}")];
+    }
 
     /// <summary>Deletes znodes, skipping each one whose deletion fails.</summary>
     private async Task DeleteAsync(QueueTree tree, string[] paths, CancellationToken cancellationToken)
@@ -44,7 +48,11 @@ internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipeline
         while (paths.Length > 0)
         {
             var write = new AtomicWrite(tree.Backlog);
-            Array.ForEach(paths, path => write.Delete(path, -1));
+            foreach (string path in paths)
+            {
+                write.Delete(path, -1);
+            }
+
             CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
             if (result.Committed)
             {

@@ -39,7 +39,15 @@ internal sealed class QueueSweep(
         // tail of a new queue as missing, so confirm that with a linearizable read.
         NodeData? tail = await store.ReadAsync(
             async (client, token) =>
-                await client.GetDataAsync(tree.Tail, token) ?? await StoreReader.GetLatestAsync(client, tree.Tail, token),
+            {
+                NodeData? found = await client.GetDataAsync(tree.Tail, token);
+                if (found is not null)
+                {
+                    return found;
+                }
+
+                return await StoreReader.GetLatestAsync(client, tree.Tail, token);
+            },
             cancellationToken
         );
         if (tail is null)
@@ -58,9 +66,12 @@ internal sealed class QueueSweep(
             (reader, token) => reader.ListAsync(QueueFolder.Messages, token),
             cancellationToken
         );
-        foreach (SegmentName segment in record.HasTtl ? _rounds.SegmentsToInspect(segments) : [])
+        if (record.HasTtl)
         {
-            await ttls.ExpireNowAsync(tree, segment, cancellationToken);
+            foreach (SegmentName segment in _rounds.SegmentsToInspect(segments))
+            {
+                await ttls.ExpireNowAsync(tree, segment, cancellationToken);
+            }
         }
 
         SegmentName[] full = [.. segments.Where(segment => segment.End <= record.Next[segment.Priority])];
@@ -88,7 +99,8 @@ internal sealed class QueueSweep(
     /// <summary>Deletes expired deduplication keys.</summary>
     private async Task RemoveKeysAsync(QueueTree tree, CancellationToken cancellationToken)
     {
-        foreach (string[] shards in (await store.GetNamesAsync(tree.Keys, cancellationToken)).Chunk(ShardsAtOnce))
+        IReadOnlyList<string> allShards = await store.GetNamesAsync(tree.Keys, cancellationToken);
+        foreach (string[] shards in allShards.Chunk(ShardsAtOnce))
         {
             await Task.WhenAll(shards.Select(shard => RemoveKeysAsync(tree, $"{tree.Keys}/{shard}", cancellationToken)));
         }
@@ -96,7 +108,8 @@ internal sealed class QueueSweep(
 
     private async Task RemoveKeysAsync(QueueTree tree, string shard, CancellationToken cancellationToken)
     {
-        foreach (string[] names in (await store.GetNamesAsync(shard, cancellationToken)).Chunk(RemovedAtOnce))
+        IReadOnlyList<string> keys = await store.GetNamesAsync(shard, cancellationToken);
+        foreach (string[] names in keys.Chunk(RemovedAtOnce))
         {
             string[] paths = [.. names.Select(name => $"{shard}/{name}")];
             AtomicWrite? deletion = await store.ReadAsync(
@@ -141,9 +154,15 @@ internal sealed class QueueSweep(
 
         async Task<bool> IsKeptAsync(NodeData? key)
         {
+            if (key is null)
+            {
+                return true;
+            }
+
             try
             {
-                return key is null || await reader.FindOriginalAsync(key, sharedClock.Now, cancellationToken) is not null;
+                string? originalId = await reader.FindOriginalAsync(key, sharedClock.Now, cancellationToken);
+                return originalId is not null;
             }
             catch (WrongKindException)
             {

@@ -60,7 +60,11 @@ internal sealed class DeliveryWriter(
         IReadOnlyList<DeliveryTransition> transitions,
         CancellationToken cancellationToken,
         Action<AtomicWrite>? addParts = null
-    ) => (await CommitAsync(tree, transitions, addParts, null, cancellationToken)).Result.Committed;
+    )
+    {
+        (CommitResult result, _) = await CommitAsync(tree, transitions, addParts, null, cancellationToken);
+        return result.Committed;
+    }
 
     /// <summary>
     /// Commits transitions atomically, together with the operations from <paramref name="addParts"/>. <paramref name="onLateCommit"/> is
@@ -109,7 +113,8 @@ internal sealed class DeliveryWriter(
             result,
             write =>
             {
-                AddTo(write.Check(tree.Tail, -1), tree, transitions);
+                write.Check(tree.Tail, -1);
+                AddTo(write, tree, transitions);
                 addRecord?.Invoke(write);
             },
             written => OnCommitted(tree, transitions, written)

@@ -84,7 +84,13 @@ internal sealed class LeaseOperations(
         {
             DeliveryId[] wanted = Parse(leaseIds);
             VersionedTail? tail = await FindAsync(queue, wanted, useCache: false, deadline);
-            return tail is null ? null : (tail.Tree, await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline));
+            if (tail is null)
+            {
+                return null;
+            }
+
+            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
+            return (tail.Tree, held);
         });
 
     /// <summary>
@@ -127,7 +133,11 @@ internal sealed class LeaseOperations(
         }
 
         var batch = new ReadBatch();
-        Array.ForEach(held, id => batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message)));
+        foreach (DeliveryId id in held)
+        {
+            batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message));
+        }
+
         ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline);
         var messages = new List<LeasedMessage>();
         for (int i = 0; i < held.Length; i++)
@@ -202,8 +212,11 @@ internal sealed class LeaseOperations(
             return null;
         }
 
-        return useCache && queue.Tail is { } known && Array.TrueForAll(wanted, id => id.Incarnation == known.Tree.Incarnation)
-            ? known
-            : await queue.FindAsync(deadline);
+        if (useCache && queue.Tail is { } known && Array.TrueForAll(wanted, id => id.Incarnation == known.Tree.Incarnation))
+        {
+            return known;
+        }
+
+        return await queue.FindAsync(deadline);
     }
 }

@@ -130,7 +130,11 @@ internal sealed class DequeueLoop(
 
         // Start returns true if the queue was not being watched. Changes by other instances may then have been missed, so the loop must
         // re-read the queue.
-        _mustRefresh |= _watcher.Start();
+        if (_watcher.Start())
+        {
+            _mustRefresh = true;
+        }
+
         background.Start(WorkName, RunAsync);
     }
 
@@ -181,7 +185,7 @@ internal sealed class DequeueLoop(
     /// </summary>
     private async Task ServeAsync(List<PendingDequeue> requests, Task signal)
     {
-        requests.FindAll(request => request.IsSuspected).ForEach(request => request.Slot?.Dispose());
+        ReturnSlots(requests.FindAll(request => request.IsSuspected));
         requests.RemoveAll(request => request.IsSuspected);
 
         if (requests.Count == 0)
@@ -208,15 +212,22 @@ internal sealed class DequeueLoop(
                 return;
             }
 
-            late.ForEach(request => request.TrySetResult([]));
+            foreach (PendingDequeue request in late)
+            {
+                request.TrySetResult([]);
+            }
         }
 
-        requests.FindAll(request => request.Draining.IsCancellationRequested).ForEach(request => request.Drain());
+        foreach (PendingDequeue request in requests.FindAll(request => request.Draining.IsCancellationRequested))
+        {
+            request.Drain();
+        }
+
         requests.RemoveAll(request => request.IsCompleted);
 
         if (requests.Count > 0)
         {
-            requests.ForEach(request => request.Slot?.Dispose());
+            ReturnSlots(requests);
             await WaitAsync(requests, signal);
         }
     }
@@ -242,22 +253,27 @@ internal sealed class DequeueLoop(
             List<TakenMessage> taken = leaser.Assign(tail, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
 
             // One write leases all assigned messages. If it commits, their requests are completed.
-            taken.ForEach(message => message.Request.SetLeasing(true));
+            SetLeasing(taken, isLeasing: true);
             Action<AtomicWrite>? addOrderChecks = _freshness == WindowFreshness.Synced ? null : window.AddOrderChecks;
             LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, rejectsOverLimit: isFull, turn, addOrderChecks);
-            taken.ForEach(message => message.Request.SetLeasing(false));
+            SetLeasing(taken, isLeasing: false);
             window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
             if (result == LeasingResult.Leased)
             {
                 turn.OnCommitted();
-                taken.ForEach(message => window.OnLeased(message.Ready));
+                foreach (TakenMessage message in taken)
+                {
+                    window.OnLeased(message.Ready);
+                }
+
                 bool mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
                 return mayHaveMore;
             }
 
             if (result != LeasingResult.OverLimit)
             {
-                await RecoverAsync(result, ++conflicts, turn);
+                conflicts++;
+                await RecoverAsync(result, conflicts, turn);
                 await WaitForTurnAsync(turn);
             }
             else if (!isFull)
@@ -273,6 +289,22 @@ internal sealed class DequeueLoop(
         }
 
         return requests.Count == 0;
+    }
+
+    private static void ReturnSlots(List<PendingDequeue> requests)
+    {
+        foreach (PendingDequeue request in requests)
+        {
+            request.Slot?.Dispose();
+        }
+    }
+
+    private static void SetLeasing(List<TakenMessage> taken, bool isLeasing)
+    {
+        foreach (TakenMessage message in taken)
+        {
+            message.Request.SetLeasing(isLeasing);
+        }
     }
 
     private static int CountWanted(List<PendingDequeue> requests) => Math.Min(MaxTaken, requests.Sum(request => request.Max));
@@ -295,15 +327,28 @@ internal sealed class DequeueLoop(
         bool retriesFirst
     )
     {
-        while (requests.Count > 0 && await RefreshIfNeededAsync(needed))
+        while (requests.Count > 0)
         {
+            bool exists = await RefreshIfNeededAsync(needed);
+            if (!exists)
+            {
+                return null;
+            }
+
             VersionedTail? tail = CurrentTail();
             if (tail is { Record.IsPaused: true })
             {
                 return null;
             }
 
-            if (tail is not null && await LoadAndTakeAsync(requests, retriesFirst) is { } ready)
+            if (tail is null)
+            {
+                requests.KeepPending(clock);
+                continue;
+            }
+
+            List<ReadyMessage>? ready = await LoadAndTakeAsync(requests, retriesFirst);
+            if (ready is not null)
             {
                 bool checksWouldFail = _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime;
                 if (ready.Count == 0 || _freshness == WindowFreshness.Synced || !checksWouldFail)
@@ -350,7 +395,8 @@ internal sealed class DequeueLoop(
 
             if (toLoad is not { } gap)
             {
-                return ResetIfOld(ready) ? null : ready;
+                bool isReset = ResetIfOld(ready);
+                return isReset ? null : ready;
             }
 
             // Put the messages back before loading the next segment, because a load treats every message outside the window as new.
@@ -420,7 +466,10 @@ internal sealed class DequeueLoop(
         if (pause > TimeSpan.Zero)
         {
             await signal.WaitAsync(pause, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _mustRefresh |= !signal.IsCompleted;
+            if (!signal.IsCompleted)
+            {
+                _mustRefresh = true;
+            }
         }
     }
 

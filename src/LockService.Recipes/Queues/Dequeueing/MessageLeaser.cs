@@ -126,7 +126,9 @@ internal sealed class MessageLeaser(
     {
         QueueSettings settings = tail.Record.Settings;
         var assigned = new List<TakenMessage>();
-        foreach (PendingDequeue request in requests.Find(request => request.IsIsolated) is { } isolated ? [isolated] : requests)
+        PendingDequeue? isolated = requests.Find(request => request.IsIsolated);
+        List<PendingDequeue> served = isolated is null ? requests : [isolated];
+        foreach (PendingDequeue request in served)
         {
             int first = assigned.Count;
             int kilobytes = 0;
@@ -200,7 +202,10 @@ internal sealed class MessageLeaser(
         catch (CoordinationException e)
         {
             var failure = new OutcomeUnknownException("The messages were leased, but could not be read in time.", e);
-            taken.ForEach(message => message.Request.TrySetException(failure));
+            foreach (TakenMessage message in taken)
+            {
+                message.Request.TrySetException(failure);
+            }
         }
 
         foreach (IGrouping<PendingDequeue, TakenMessage> perRequest in taken.GroupBy(message => message.Request))

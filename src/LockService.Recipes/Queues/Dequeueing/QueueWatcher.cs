@@ -58,7 +58,7 @@ internal sealed class QueueWatcher(
                 // Dispose the old watches after the new ones are set. Otherwise every round would remove a watch from the server only to
                 // set it again.
                 (List<Watch> next, QueueUpdate.Watched? seen) = await store.ReadAsync(WatchAsync, CancellationToken.None);
-                watches.ForEach(watch => watch.Dispose());
+                DisposeAll(watches);
                 watches = next;
                 if (seen is null)
                 {
@@ -80,7 +80,15 @@ internal sealed class QueueWatcher(
             }
         }
 
-        watches.ForEach(watch => watch.Dispose());
+        DisposeAll(watches);
+    }
+
+    private static void DisposeAll(List<Watch> watches)
+    {
+        foreach (Watch watch in watches)
+        {
+            watch.Dispose();
+        }
     }
 
     private bool ShouldContinue()
@@ -117,7 +125,7 @@ internal sealed class QueueWatcher(
         CancellationToken cancellationToken
     )
     {
-        if ((queue.Tail ?? await queue.FindAsync(client, cancellationToken)) is not { } tail)
+        if (await queue.GetOrFindAsync(client, cancellationToken) is not { } tail)
         {
             Watched<Stat?> creation = await client.WatchExistsAsync(queue.Pointer, cancellationToken);
             if (creation.Value is null)
@@ -154,7 +162,8 @@ internal sealed class QueueWatcher(
             // Dispose the watches that are not returned. One read may have set its watch although the other failed.
             foreach (Task<Watched<NodeData>?> read in reads.Where(read => read.IsCompletedSuccessfully))
             {
-                (await read)?.Watch.Dispose();
+                Watched<NodeData>? unused = await read;
+                unused?.Watch.Dispose();
             }
         }
     }

@@ -56,8 +56,16 @@ internal sealed class ReadyRetries(TtlTimers ttls)
 
     /// <summary>Returns the retries in delivery order. A null means that <see cref="LoadAsync"/> is needed to continue.</summary>
     /// <param name="next">The tail's next message number. Later messages are left out, as in <see cref="ReadySearch"/>.</param>
-    internal IEnumerable<VersionedDelivery?> InOrder(long next) =>
-        IsEmpty ? [] : Listed(next).Select(name => _cached[name]).Concat(_unlisted.Count > 0 ? [null] : []);
+    internal IEnumerable<VersionedDelivery?> InOrder(long next)
+    {
+        if (IsEmpty)
+        {
+            return [];
+        }
+
+        IEnumerable<VersionedDelivery?> listed = Listed(next).Select(name => _cached[name]);
+        return _unlisted.Count > 0 ? listed.Append(null) : listed;
+    }
 
     /// <summary>Reads the next delivery records, and first lists the next segment if no cached retry before it lacks its record.</summary>
     internal async Task LoadAsync(IRetryReader reader, QueueTree tree, long next, CancellationToken cancellationToken)
@@ -69,13 +77,21 @@ internal sealed class ReadyRetries(TtlTimers ttls)
             SegmentName segment = _unlisted.MinBy(RankOf);
             MessageName[] listed = await reader.ListRetriesAsync(segment, cancellationToken);
             await ttls.ObserveAsync(tree, listed, cancellationToken);
-            Array.ForEach(listed, name => _cached.TryAdd(name, null));
+            foreach (MessageName name in listed)
+            {
+                _cached.TryAdd(name, null);
+            }
+
             _unlisted.Remove(segment);
         }
 
         MessageName[] names = [.. WithoutRecord().Take(RecordsAtOnce)];
         IEnumerable<VersionedDelivery> found = await reader.ReadDeliveriesAsync(names, cancellationToken);
-        Array.ForEach(names, name => _cached.Remove(name));
+        foreach (MessageName name in names)
+        {
+            _cached.Remove(name);
+        }
+
         foreach (VersionedDelivery retry in found.Where(delivery => delivery.Record.MarkerFolder == QueueFolder.Retryable))
         {
             _cached[retry.Name] = retry;

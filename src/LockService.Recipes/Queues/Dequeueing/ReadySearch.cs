@@ -41,18 +41,31 @@ internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, Segmen
     {
         SegmentName first = new MessageName(priority, bound, 0).Segment;
         SegmentName last = listed is not null ? first : new MessageName(priority, next - 1, 0).Segment;
-        IReadOnlyList<SegmentName> candidates =
-            last.Index - first.Index < Few
-                ? [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })]
-                : await FindFilledAsync(first, last, cancellationToken);
+        IReadOnlyList<SegmentName> candidates;
+        if (last.Index - first.Index < Few)
+        {
+            candidates = [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })];
+        }
+        else
+        {
+            candidates = await FindFilledAsync(first, last, cancellationToken);
+        }
+
         foreach (SegmentName segment in candidates)
         {
-            SegmentContent content = listed ?? await reader.ReadAsync(segment, cancellationToken);
+            SegmentContent content;
+            if (listed is null)
+            {
+                content = await reader.ReadAsync(segment, cancellationToken);
+            }
+            else
+            {
+                content = listed;
+            }
+
             onListed(segment, content);
-            ReadyMessage[] ready =
-            [
-                .. (await reader.ReadReadyAsync(content, cancellationToken)).Where(message => message.Name.Number < next),
-            ];
+            IReadOnlyList<ReadyMessage> found = await reader.ReadReadyAsync(content, cancellationToken);
+            ReadyMessage[] ready = [.. found.Where(message => message.Name.Number < next)];
             if (ready.Length > 0)
             {
                 return (ready, Math.Min(segment.End, next));

@@ -179,9 +179,12 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
 
         SetTail(VersionedTail.From(tree, node));
         queue.Update(Tail);
-        Array.ForEach(heads, head => _bound[head.Priority] = Math.Min(_bound[head.Priority], head.Number));
-        Array.ForEach(_ready, ready => ready.Clear());
-        _bodyBytes = 0;
+        foreach (MessageName head in heads)
+        {
+            _bound[head.Priority] = Math.Min(_bound[head.Priority], head.Number);
+        }
+
+        WithdrawAll();
         await SearchAsync(client, tree, first.Priority, await listing, cancellationToken);
         return true;
     }
@@ -195,10 +198,15 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
     {
         // This instance's changes from here on are applied on top of the read.
         inbox.StartCollecting();
-        while ((queue.Tail ?? await queue.FindAsync(client, cancellationToken)) is { } tail)
+        while (await queue.GetOrFindAsync(client, cancellationToken) is { } tail)
         {
             // Sync on a new session too, because its server may lag behind the server from which the window was loaded.
-            Task sync = latest || client != _client ? client.CatchUpAsync(cancellationToken) : Task.CompletedTask;
+            Task sync = Task.CompletedTask;
+            if (latest || client != _client)
+            {
+                sync = client.CatchUpAsync(cancellationToken);
+            }
+
             Task<ReadBatchResult> read = client.ReadAsync(
                 new ReadBatch().GetData(tail.Tree.Tail).GetData(tail.Tree.Returns).GetChildren(tail.Tree.Folder(QueueFolder.Retryable)),
                 cancellationToken
@@ -219,7 +227,10 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
                 {
                     SegmentName[] withRetries = await FindRetriesAsync(reader, result.Children(2), await counting, cancellationToken);
                     Reset(client, returns.Stat);
-                    Array.ForEach(withRetries, segment => _retries[segment.Priority].MarkUnlisted(segment));
+                    foreach (SegmentName segment in withRetries)
+                    {
+                        _retries[segment.Priority].MarkUnlisted(segment);
+                    }
                 }
 
                 SetTail(tail);
@@ -468,7 +479,11 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
         [
             .. MessageName.ParseAll(found.OfType<NodeData>().Select(node => Encoding.ASCII.GetString(node.Data.Span))),
         ];
-        blocking.ForEach(_groups.SetHead);
+        foreach (MessageName head in blocking)
+        {
+            _groups.SetHead(head);
+        }
+
         await ttls.ObserveAsync(tree, blocking, cancellationToken);
         IEnumerable<VersionedDelivery> deliveries = await reader.ReadDeliveriesAsync(blocking, cancellationToken);
         foreach (
@@ -540,6 +555,16 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
     {
         _ready[offered.Name.Priority].Remove(offered.Name.Number);
         _bodyBytes -= offered.Content?.Body.Length ?? 0;
+    }
+
+    private void WithdrawAll()
+    {
+        foreach (SortedDictionary<long, ReadyMessage> ready in _ready)
+        {
+            ready.Clear();
+        }
+
+        _bodyBytes = 0;
     }
 
     private void Offer(ReadyMessage message)
@@ -617,7 +642,12 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
         }
 
         // OfferNext may have reset the window.
-        foreach (ReadyMessage message in Tail is null ? [] : update.Ready)
+        if (Tail is null)
+        {
+            return;
+        }
+
+        foreach (ReadyMessage message in update.Ready)
         {
             if (message.IsRetry)
             {
@@ -649,10 +679,9 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
 
     private void ClearFirstDeliveries()
     {
-        Array.ForEach(_ready, ready => ready.Clear());
+        WithdrawAll();
         Array.Clear(_bound);
         _groups.Clear();
-        _bodyBytes = 0;
         _isFromIndex = false;
     }
 
@@ -660,10 +689,16 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
     {
         indexWatcher.OnWindowReset();
         ClearFirstDeliveries();
-        Array.ForEach(_retries, retries => retries.Clear());
+        foreach (ReadyRetries retries in _retries)
+        {
+            retries.Clear();
+        }
+
         Array.Clear(_next);
-        (_client, Tail) = (client, null);
-        (_returnsVersion, _returnsZxid) = (returns?.Version ?? 0, returns?.ModifiedZxid ?? 0);
+        _client = client;
+        Tail = null;
+        _returnsVersion = returns?.Version ?? 0;
+        _returnsZxid = returns?.ModifiedZxid ?? 0;
     }
 }
 

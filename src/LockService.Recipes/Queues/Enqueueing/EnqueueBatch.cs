@@ -72,7 +72,13 @@ internal sealed class EnqueueBatch(
         }
 
         _requests.Add(request);
-        request.Results = [.. request.Messages.Select(message => Number(message, request.Account))];
+        var results = new EnqueueResult[request.Messages.Count];
+        for (int i = 0; i < results.Length; i++)
+        {
+            results[i] = Number(request.Messages[i], request.Account);
+        }
+
+        request.Results = results;
         return true;
     }
 
@@ -165,7 +171,7 @@ internal sealed class EnqueueBatch(
         long expiresAt = message.TimeToLive is { } ttl ? now + (long)ttl.TotalMilliseconds : 0;
         var name = new MessageName(
             message.Priority,
-            _next[message.Priority]++,
+            _next[message.Priority],
             expiresAt,
             message.GroupId is { } group ? MessageName.GroupOf(group) : null
         )
@@ -173,6 +179,7 @@ internal sealed class EnqueueBatch(
             Nonce = _nonce,
             Kilobytes = message.Body.Length / 1024,
         };
+        _next[message.Priority]++;
         string id = DeliveryId.MessageId(Tree.Incarnation, name);
         var content = new MessageContent(message.Body, EnqueuedAtMs: 0, message.GroupId, message.Traceparent);
         _messages.Add(new EnqueuedMessage(name, content, message.Delay, account));

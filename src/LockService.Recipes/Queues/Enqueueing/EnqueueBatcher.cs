@@ -79,9 +79,14 @@ internal sealed class EnqueueBatcher(
         while (CurrentBatch.KeepPending(Clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
-            if (await turn.WaitAsync(deadline) && !await BeginTurnAsync(deadline))
+            bool hasWaited = await turn.WaitAsync(deadline);
+            if (hasWaited)
             {
-                return;
+                bool hasPending = await BeginTurnAsync(deadline);
+                if (!hasPending)
+                {
+                    return;
+                }
             }
 
             if (await TryNewBatchAsync(readsKeys, deadline) is not { } batch)
@@ -92,38 +97,72 @@ internal sealed class EnqueueBatcher(
             // A request that does not fit must not be rejected before the attempt has committed: a request that took its capacity may turn
             // out to be a retry or to exceed a quota, and then the queue was never full.
             List<PendingEnqueue> requests = CurrentBatch.ForNextWrite();
-            List<PendingEnqueue> excess = requests.FindAll(request => request.IsCompleted || !batch.TryAdd(request));
+            List<PendingEnqueue> excess = AddFitting(requests, batch);
             if (batch.Requests.Count == 0)
             {
                 RejectAsFull(excess, batch);
                 return;
             }
 
-            switch (await CommitWithinQuotaAsync(batch, turn, deadline))
+            if (await CommitWithinQuotaAsync(batch, turn, deadline) is not (CommitResult result, AtomicWrite write))
             {
-                case ({ Committed: true } result, _):
-                    turn.OnCommitted();
-                    OnCommitted(batch, result);
-                    RejectAsFull(excess, batch);
-                    requests.ForEach(request => request.TrySetResult(request.Results));
-                    return;
-                case (var failure, _) when CurrentBatch.TryReplay(failure):
-                    break;
-                case (var failure, var write) when batch.StoresKey(write.Operations[failure.FailedIndex].Path):
-                    readsKeys = true;
-                    break;
-                case (var conflict, _):
-                    turn.OnConflict();
-                    await UpdateTailAsync(batch.Tree, conflict, deadline);
-                    break;
+                continue;
+            }
+
+            if (result.Committed)
+            {
+                turn.OnCommitted();
+                OnCommitted(batch, result);
+                RejectAsFull(excess, batch);
+                foreach (PendingEnqueue request in requests)
+                {
+                    request.TrySetResult(request.Results);
+                }
+
+                return;
+            }
+
+            if (CurrentBatch.TryReplay(result))
+            {
+                continue;
+            }
+
+            if (batch.StoresKey(write.Operations[result.FailedIndex].Path))
+            {
+                readsKeys = true;
+                continue;
+            }
+
+            turn.OnConflict();
+            await UpdateTailAsync(batch.Tree, result, deadline);
+        }
+    }
+
+    /// <returns>The requests that were not added, because they do not fit or have already been completed.</returns>
+    private static List<PendingEnqueue> AddFitting(List<PendingEnqueue> requests, EnqueueBatch batch)
+    {
+        List<PendingEnqueue> excess = [];
+        foreach (PendingEnqueue request in requests)
+        {
+            if (request.IsCompleted)
+            {
+                excess.Add(request);
+                continue;
+            }
+
+            if (!batch.TryAdd(request))
+            {
+                excess.Add(request);
             }
         }
+
+        return excess;
     }
 
     /// <returns>Null if a deduplication key is unreadable. The requests with that key have then failed, and the others try again.</returns>
     private async Task<EnqueueBatch?> TryNewBatchAsync(bool readsKeys, Deadline deadline)
     {
-        VersionedTail? tail = queue.Tail ?? await queue.FindAsync(deadline);
+        VersionedTail? tail = await queue.GetOrFindAsync(deadline);
         try
         {
             return await NewBatchAsync(tail, CurrentBatch, readsKeys, deadline);
@@ -182,8 +221,13 @@ internal sealed class EnqueueBatcher(
         await queue.FindAsync(deadline);
     }
 
-    private void RejectAsFull(List<PendingEnqueue> requests, EnqueueBatch batch) =>
-        requests.ForEach(request => request.TrySetException(new QueueFullException(queue.Name, batch.MaxLength)));
+    private void RejectAsFull(List<PendingEnqueue> requests, EnqueueBatch batch)
+    {
+        foreach (PendingEnqueue request in requests)
+        {
+            request.TrySetException(new QueueFullException(queue.Name, batch.MaxLength));
+        }
+    }
 
     /// <summary>Creates the participant through which a transaction enqueues to this queue.</summary>
     internal EnqueueParticipant NewParticipant() => writer.NewParticipant(this, queue);
@@ -212,7 +256,8 @@ internal sealed class EnqueueBatcher(
             free = counted?.Capacity ?? wanted;
         }
 
-        return await writer.NewBatchAsync(queue.Name, tail, free, readsKeys || free < wanted ? requests : [], deadline);
+        IReadOnlyList<PendingEnqueue> withKeysToRead = readsKeys || free < wanted ? requests : [];
+        return await writer.NewBatchAsync(queue.Name, tail, free, withKeysToRead, deadline);
     }
 
     /// <summary>Caches the new tail, starts the messages' delay and TTL timers, and notifies local consumers. Thread-safe.</summary>

@@ -40,8 +40,11 @@ internal sealed class EnqueueParticipant(EnqueueBatcher batcher, CachedQueue que
     /// <inheritdoc cref="EnqueueBatch.Acknowledge"/>
     internal void Acknowledge(string leaseId) => _batch.Acknowledge(DeliveryId.Parse(leaseId)!.Value.Message);
 
-    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) =>
-        _batch = await batcher.NewBatchAsync(await queue.FindAsync(deadline), _wanted, readsKeys: true, deadline);
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        VersionedTail? tail = await queue.FindAsync(deadline);
+        _batch = await batcher.NewBatchAsync(tail, _wanted, readsKeys: true, deadline);
+    }
 
     internal override void AddTo(AtomicWrite write) => _batch.AddTo(write, writer);
 

@@ -39,7 +39,13 @@ internal sealed class QueueCapacity(CachedQueue queue, TtlTimers ttls, QueueStor
             return counted;
         }
 
-        return await DeleteExpiredAsync(tail.Tree, wanted - capacity, deadline) ? await CountAsync(deadline) : counted;
+        bool foundExpired = await DeleteExpiredAsync(tail.Tree, wanted - capacity, deadline);
+        if (!foundExpired)
+        {
+            return counted;
+        }
+
+        return await CountAsync(deadline);
     }
 
     /// <summary>
@@ -67,7 +73,12 @@ internal sealed class QueueCapacity(CachedQueue queue, TtlTimers ttls, QueueStor
             {
                 foreach (SegmentName segment in priority)
                 {
-                    int found = total < needed ? await ttls.ExpireNowAsync(tree, segment, timeout.Token) : 0;
+                    if (total >= needed)
+                    {
+                        break;
+                    }
+
+                    int found = await ttls.ExpireNowAsync(tree, segment, timeout.Token);
                     total += found;
                     if (found == 0)
                     {
@@ -92,7 +103,8 @@ internal sealed class QueueCapacity(CachedQueue queue, TtlTimers ttls, QueueStor
         {
             (long messages, long dead) = await store.ReadAsync(before.Tree, CountAsync, deadline);
             VersionedTail? after = await queue.FindAsync(deadline);
-            (_countedAt, _count) = (before, messages);
+            _countedAt = before;
+            _count = messages;
             if (after is null)
             {
                 return null;

@@ -121,7 +121,12 @@ internal sealed class DelayTimers : IAsyncDisposable
     {
         lock (_gate)
         {
-            return _due.TryPeek(out _, out long at) && at <= now ? _due.Dequeue() : null;
+            if (_due.TryPeek(out _, out long at) && at <= now)
+            {
+                return _due.Dequeue();
+            }
+
+            return null;
         }
     }
 

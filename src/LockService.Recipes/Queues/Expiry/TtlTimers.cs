@@ -144,7 +144,12 @@ internal sealed class TtlTimers : IAsyncDisposable
                     .Where(message => message.Delivery?.Record.State != DeliveryState.Leased)
                     .Select(message => new DeliveryTransition(message, null)),
             ];
-            if (removals.Length > 0 && !await _writer.TryCommitAsync(tree, removals, cancellationToken))
+            if (removals.Length == 0)
+            {
+                continue;
+            }
+
+            if (!await _writer.TryCommitAsync(tree, removals, cancellationToken))
             {
                 // One of the messages changed after it was read, so none of this chunk was deleted.
                 nextPass = now;

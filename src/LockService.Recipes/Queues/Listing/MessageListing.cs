@@ -77,9 +77,13 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     return null;
                 }
 
-                return DeliveryId.MessageOf(tree.Incarnation, messageId) is { } message
-                    ? (await ReadAsync(store.ReaderOf(client, tree), tree, [message], state: null, token)).SingleOrDefault()
-                    : null;
+                if (DeliveryId.MessageOf(tree.Incarnation, messageId) is not { } message)
+                {
+                    return null;
+                }
+
+                List<SeenMessage> found = await ReadAsync(store.ReaderOf(client, tree), tree, [message], state: null, token);
+                return found.SingleOrDefault();
             },
             cancellationToken
         );
@@ -99,7 +103,8 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         Task<NodeData?[]> bodies = reader.ReadBodiesAsync(names, cancellationToken);
         Task<NodeData?[]> deliveries = reader.GetDataAsync([.. names.Select(tree.Delivery)], latest: false, cancellationToken);
         await Task.WhenAll(bodies, deliveries);
-        (NodeData?[] found, NodeData?[] seen) = (await bodies, await deliveries);
+        NodeData?[] found = await bodies;
+        NodeData?[] seen = await deliveries;
         long now = await ttls.ObserveAsync(tree, names, cancellationToken);
         var messages = new List<SeenMessage>();
         for (int i = 0; i < names.Length; i++)

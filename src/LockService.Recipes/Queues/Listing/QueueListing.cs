@@ -48,9 +48,12 @@ internal sealed class QueueListing(
                             .ToAsyncEnumerable()
                             .SelectMany(
                                 async (chunk, stop) =>
-                                    (
-                                        await Task.WhenAll(chunk.Select(name => ReadOrReportAsync(client, name, page, stop)))
-                                    ).OfType<QueueState>()
+                                {
+                                    QueueState?[] queues = await Task.WhenAll(
+                                        chunk.Select(name => ReadOrReportAsync(client, name, page, stop))
+                                    );
+                                    return queues.OfType<QueueState>();
+                                }
                             ),
                     queue => queue.Name,
                     token
@@ -113,10 +116,22 @@ internal sealed class QueueListing(
         IEnumerable<IEnumerable<Task<SegmentContent>>> searches = segments
             .GroupBy(segment => segment.Priority)
             .Select(priority => SegmentsToSearch([.. priority], sizes))
-            .Select(due => due.Select(segment => listed.GetValueOrDefault(segment) ?? reader.ReadAsync(segment, cancellationToken)));
+            .Select(due => due.Select(GetOrListAsync));
         Oldest[] oldest = await Task.WhenAll(searches.Select(due => FindOldestAsync(client, tree, due, now, cancellationToken)));
         long? workSince = oldest.Min(found => found.WorkSinceMs);
-        long? progressAt = (await restarts).Select(znode => znode?.Stat.ModifiedAt).Append(workSince).Max();
+        NodeData?[] restartZnodes = await restarts;
+        long? progressAt = restartZnodes.Select(znode => znode?.Stat.ModifiedAt).Append(workSince).Max();
+
+        Task<SegmentContent> GetOrListAsync(SegmentName segment)
+        {
+            if (listed.TryGetValue(segment, out Task<SegmentContent>? listing))
+            {
+                return listing;
+            }
+
+            return reader.ReadAsync(segment, cancellationToken);
+        }
+
         long Count(MessageState state)
         {
             long stored = segments.Sum(segment => (long)sizes.Of(state, segment));
@@ -195,7 +210,12 @@ internal sealed class QueueListing(
             dueTimes.Add(enqueuedAt);
             if (workSinceEnqueue.Count > 0)
             {
-                workTimes.Add(workSinceEnqueue.SequenceEqual(dueSinceEnqueue) ? enqueuedAt : await FirstEnqueueAsync(workSinceEnqueue));
+                if (!workSinceEnqueue.SequenceEqual(dueSinceEnqueue))
+                {
+                    enqueuedAt = await FirstEnqueueAsync(workSinceEnqueue);
+                }
+
+                workTimes.Add(enqueuedAt);
                 break;
             }
         }

@@ -57,8 +57,34 @@ internal sealed class CachedQueue(string name, QueueStore store)
     {
         lock (_gate)
         {
-            _tail = _tail?.Tree.Incarnation == tail?.Tree.Incarnation ? null : _tail;
+            if (_tail?.Tree.Incarnation == tail?.Tree.Incarnation)
+            {
+                _tail = null;
+            }
         }
+    }
+
+    /// <summary>Returns the cached tail, and reads the tail only if none is cached.</summary>
+    /// <returns>Null if the queue does not exist.</returns>
+    internal async ValueTask<VersionedTail?> GetOrFindAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        if (Tail is { } cached)
+        {
+            return cached;
+        }
+
+        return await FindAsync(client, cancellationToken);
+    }
+
+    /// <inheritdoc cref="GetOrFindAsync(ZooKeeperClient, CancellationToken)"/>
+    internal async ValueTask<VersionedTail?> GetOrFindAsync(Deadline deadline)
+    {
+        if (Tail is { } cached)
+        {
+            return cached;
+        }
+
+        return await FindAsync(deadline);
     }
 
     /// <summary>Reads and caches the tail. The read is linearizable.</summary>

@@ -93,7 +93,11 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     public async Task<IEnumerable<VersionedDelivery>> ReadDeliveriesAsync(
         IReadOnlyCollection<MessageName> names,
         CancellationToken cancellationToken
-    ) => (await WithDeliveriesAsync(names, cancellationToken)).Select(message => message.Delivery).OfType<VersionedDelivery>();
+    )
+    {
+        IReadOnlyList<ReadyMessage> messages = await WithDeliveriesAsync(names, cancellationToken);
+        return messages.Select(message => message.Delivery).OfType<VersionedDelivery>();
+    }
 
     /// <summary>
     /// Returns the given messages with their delivery records, which are null if they have none. A message whose record is unreadable is
@@ -146,10 +150,13 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
 
             // The message is not stored under this id, but a priority change may have given it a new one. Read the current id from the
             // forwarding znode and check again, until the id stops changing.
-            NodeData? node = (
-                await reads.GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellationToken)
-            )[0];
-            moved = node is null ? null : ParseKey(node).MessageId;
+            NodeData?[] nodes = await reads.GetDataAsync(
+                client,
+                [Deduplication.PathOfMoved(tree, messageId)],
+                latest: false,
+                cancellationToken
+            );
+            moved = nodes[0] is { } node ? ParseKey(node).MessageId : null;
         } while (moved is not null && moved != last);
 
         return null;
@@ -161,16 +168,23 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     /// <summary>Whether a message is still in the queue. An expired message counts only while it is leased.</summary>
     private async Task<bool> HasAsync(string messageId, long now, CancellationToken cancellationToken)
     {
-        if (
-            DeliveryId.MessageOf(tree.Incarnation, messageId) is not { } name
-            || await client.ExistsAsync(tree.Message(name), cancellationToken) is null
-        )
+        if (DeliveryId.MessageOf(tree.Incarnation, messageId) is not { } name)
         {
             return false;
         }
 
-        return !name.HasExpired(now)
-            || (await ReadDeliveriesAsync([name], cancellationToken)).Any(delivery => delivery.Record.State == DeliveryState.Leased);
+        if (await client.ExistsAsync(tree.Message(name), cancellationToken) is null)
+        {
+            return false;
+        }
+
+        if (!name.HasExpired(now))
+        {
+            return true;
+        }
+
+        IEnumerable<VersionedDelivery> deliveries = await ReadDeliveriesAsync([name], cancellationToken);
+        return deliveries.Any(delivery => delivery.Record.State == DeliveryState.Leased);
     }
 
     /// <summary>Reads the messages of a segment that can be leased, except the retries.</summary>
@@ -186,8 +200,14 @@ internal sealed record VersionedDelivery(MessageName Name, int Version, Delivery
 {
     /// <summary>Parses a delivery znode; null if it is missing.</summary>
     /// <exception cref="WrongKindException">The data is not a delivery record.</exception>
-    internal static VersionedDelivery? From(MessageName name, NodeData? node) =>
-        node is null
-            ? null
-            : new(name, node.Stat.Version, DeliveryRecord.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("a message"));
+    internal static VersionedDelivery? From(MessageName name, NodeData? node)
+    {
+        if (node is null)
+        {
+            return null;
+        }
+
+        DeliveryRecord record = DeliveryRecord.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("a message");
+        return new(name, node.Stat.Version, record);
+    }
 }

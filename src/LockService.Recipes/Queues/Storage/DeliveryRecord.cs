@@ -149,8 +149,12 @@ internal sealed record DeliveryRecord : StoredRecord
                 ? Keep([.. past, last with { Ended = how, Reason = Shorten(reason) }])
                 : null,
         };
-        delay ??= isReleased ? TimeSpan.Zero : settings.BackoffAfter(DeliveryCount);
-        return isDead ? ended : ended.Delayed(delay.Value, now);
+        if (delay is null && !isReleased)
+        {
+            delay = settings.BackoffAfter(DeliveryCount);
+        }
+
+        return isDead ? ended : ended.Delayed(delay.GetValueOrDefault(), now);
     }
 
     /// <summary>Returns the record made ready, or delayed if the delay is positive. A dead letter's delivery count is reset.</summary>
@@ -207,7 +211,9 @@ internal sealed record DeliveryRecord : StoredRecord
         int capacity = MaxTextBytes;
         for (int i = kept.Length - 1; i >= 0; i--)
         {
-            kept[i] = kept[i] with { Reason = Fitting(kept[i].Reason), Owner = Fitting(kept[i].Owner) };
+            string? reason = Fitting(kept[i].Reason);
+            string? owner = Fitting(kept[i].Owner);
+            kept[i] = kept[i] with { Reason = reason, Owner = owner };
         }
 
         return kept;

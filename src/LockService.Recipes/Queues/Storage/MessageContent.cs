@@ -18,8 +18,18 @@ internal sealed record MessageContent(ReadOnlyMemory<byte> Body, long EnqueuedAt
     internal static MessageContent Of(MessageName name, NodeData node)
     {
         ReadOnlyMemory<byte> rest = node.Data;
-        string? groupId = name.Group is null ? null : TakeLine(ref rest);
-        string? traceparent = rest.Span.StartsWith("00-"u8) ? TakeLine(ref rest) : null;
+        string? groupId = null;
+        if (name.Group is not null)
+        {
+            groupId = TakeLine(ref rest);
+        }
+
+        string? traceparent = null;
+        if (rest.Span.StartsWith("00-"u8))
+        {
+            traceparent = TakeLine(ref rest);
+        }
+
         return new MessageContent(rest, node.Stat.CreatedAt, groupId, traceparent);
     }
 

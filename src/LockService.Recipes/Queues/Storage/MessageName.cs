@@ -54,7 +54,13 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     {
         Span<Range> parts = stackalloc Range[6];
         int count = text.Split(parts, '-');
-        long kilobytes = text.EndsWith('k') ? ParseNumber(text[parts[--count]][..^1]) ?? 0 : 0;
+        long kilobytes = 0;
+        if (text.EndsWith('k'))
+        {
+            count--;
+            kilobytes = ParseNumber(text[parts[count]][..^1]) ?? 0;
+        }
+
         if (
             count is not (3 or 4 or 5)
             || !uint.TryParse(text[parts[0]], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint nonce)

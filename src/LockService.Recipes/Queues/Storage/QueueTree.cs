@@ -129,7 +129,12 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? pauseVersion = null)
     {
         var write = new AtomicWrite(Backlog) { OnLateCommit = onLateCommit };
-        return pauseVersion is { } version ? write.Check(PauseVersion, version) : write.Check(Tail, -1);
+        if (pauseVersion is { } version)
+        {
+            return write.Check(PauseVersion, version);
+        }
+
+        return write.Check(Tail, -1);
     }
 }
 

@@ -54,12 +54,17 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
                 return (result, write);
             }
 
-            if (!await TryCorrectDirectoriesAsync(write, result, deadline))
+            if (await TryCorrectDirectoriesAsync(write, result, deadline))
             {
-                return result.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists
-                    ? (result, write)
-                    : throw new StoreUnavailableException($"ZooKeeper rejected a write to the queue: {result.Error}.");
+                continue;
             }
+
+            if (result.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists)
+            {
+                return (result, write);
+            }
+
+            throw new StoreUnavailableException($"ZooKeeper rejected a write to the queue: {result.Error}.");
         }
     }
 

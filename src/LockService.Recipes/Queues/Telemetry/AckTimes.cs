@@ -48,8 +48,8 @@ internal sealed class AckTimes(QueueStore store, CommitPipelines pipelines, Shar
 
     private async Task SaveAsync(QueueTree tree, long ackedAt, CancellationToken cancellationToken)
     {
-        NodeData? stored = (await store.GetDataAsync([tree.LastAck], latest: false, cancellationToken))[0];
-        if (stored is not null && stored.Stat.ModifiedAt < ackedAt)
+        NodeData?[] nodes = await store.GetDataAsync([tree.LastAck], latest: false, cancellationToken);
+        if (nodes[0] is { } stored && stored.Stat.ModifiedAt < ackedAt)
         {
             if (sharedClock.WallMs - stored.Stat.ModifiedAt < ResolutionMs)
             {

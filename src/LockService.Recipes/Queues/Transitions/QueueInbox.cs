@@ -41,10 +41,14 @@ internal sealed class QueueInbox
             }
 
             _updates.Add(update);
-            _bodyBytes += update is QueueUpdate.Enqueued enqueued ? enqueued.Messages.Sum(message => message.Content.Body.Length) : 0;
-            _hasOverflowed |= _updates.Count > MaxUpdates || _bodyBytes > MaxBodyBytes;
-            if (_hasOverflowed)
+            if (update is QueueUpdate.Enqueued enqueued)
             {
+                _bodyBytes += enqueued.Messages.Sum(message => message.Content.Body.Length);
+            }
+
+            if (_hasOverflowed || _updates.Count > MaxUpdates || _bodyBytes > MaxBodyBytes)
+            {
+                _hasOverflowed = true;
                 _updates.Clear();
             }
         }
@@ -99,7 +103,12 @@ internal sealed class QueueInboxes
 
     internal QueueInbox? Find(string name) => _inboxes.GetValueOrDefault(name);
 
-    internal QueueInbox Add(string name) => _inboxes[name] = new QueueInbox();
+    internal QueueInbox Add(string name)
+    {
+        var inbox = new QueueInbox();
+        _inboxes[name] = inbox;
+        return inbox;
+    }
 
     internal void Remove(string name) => _inboxes.TryRemove(name, out _);
 }

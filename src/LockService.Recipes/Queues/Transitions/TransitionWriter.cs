@@ -136,7 +136,8 @@ internal sealed class TransitionWriter(
                 write.Delete(delivery, version);
                 break;
             case (null, { } to):
-                writer.AddCreation(write.Check(tree.Message(transition.Name), 0), delivery, to.ToBytes());
+                write.Check(tree.Message(transition.Name), 0);
+                writer.AddCreation(write, delivery, to.ToBytes());
                 break;
             default:
                 // The message had no delivery znode when it was read. ZooKeeper has no "check absent" operation, so create and delete the
