@@ -194,6 +194,11 @@ if [[ " $suites " == *" $faults "* ]]; then
   [[ -z ${LOCKSERVICE_FAULT_STORE:-} ]] || suites=
 fi
 
+if [[ $mode == long ]]; then
+  (filter='FullyQualifiedName~LibraryLoadTests' test_suite "$integration.Interop" LibraryLoad) || status=1
+  filter+='&FullyQualifiedName!~LibraryLoadTests'
+fi
+
 export -f test_suite
 export mode configuration filter results hang_timeout jars threads faults
 # shellcheck disable=SC2016 # The inner shell expands $1.

@@ -11,48 +11,27 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
     public Task Both_Python_clients_pass_the_suite()
     {
         // The scenarios mostly wait for timers, so the two runs overlap well.
-        string[] driver = ["env", "PYTHONPATH=python/src", "/usr/bin/python3", "python/tests/driver.py"];
-        return Task.WhenAll(service.RunScenariosAsync(driver), service.RunScenariosAsync([.. driver, "--asyncio"]));
+        return Task.WhenAll(service.RunScenariosAsync(ConformanceDrivers.Python), service.RunScenariosAsync(ConformanceDrivers.Asyncio));
     }
 
     [Fact]
-    public async Task The_TypeScript_client_passes_the_suite()
-    {
-        await TypeScriptClientTests.Compiled;
-        await service.RunScenariosAsync("node", "typescript/test/dist/driver.js");
-    }
+    public async Task The_TypeScript_client_passes_the_suite() =>
+        await service.RunScenariosAsync(await ConformanceDrivers.BuildNodeAsync());
 
     [Fact]
-    public async Task The_Go_client_passes_the_suite()
-    {
-        await GoClientTests.RunAsync("go", "build", "-o", "driver", "./internal/driver");
-        await service.RunScenariosAsync("go/driver");
-    }
+    [Trait("Category", "Long")]
+    public async Task The_TypeScript_client_passes_the_suite_in_Deno() =>
+        await service.RunScenariosAsync(await ConformanceDrivers.BuildDenoAsync());
+
+    [Fact]
+    public async Task The_Go_client_passes_the_suite() => await service.RunScenariosAsync(await ConformanceDrivers.BuildGoAsync());
 
     /// <summary>Runs six scenarios at a time, so that starting JVMs do not starve the drivers that are already running.</summary>
     [Fact]
     public async Task The_Java_client_passes_the_suite()
     {
-        const string Jackson =
-            "/usr/share/java/jackson-databind.jar:/usr/share/java/jackson-core.jar:/usr/share/java/jackson-annotations.jar";
-        await Tool.RunAsync(
-            "javac",
-            "-d",
-            "java/driver",
-            $"--class-path={Jackson}:/usr/share/java/org.jetbrains.annotations-java8.jar",
-            "--source-path=java/src/main/java",
-            "-Xprefer:source",
-            "java/src/test/java/lockservice/Driver.java"
-        );
-        await service.RunScenariosAsync(
-            "--lanes",
-            "6",
-            "java",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            $"java/driver:{Jackson}",
-            "lockservice.Driver"
-        );
+        string[] driver = await ConformanceDrivers.BuildJavaAsync();
+        await service.RunScenariosAsync(["--lanes", "6", .. driver]);
     }
 
     /// <summary>
@@ -60,8 +39,7 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
     /// retries.
     /// </summary>
     [Fact]
-    public Task The_NET_client_passes_the_suite() =>
-        service.RunScenariosAsync("--lanes", "5", "dotnet", Path.Combine(AppContext.BaseDirectory, "LockService.Client.Driver.dll"));
+    public Task The_NET_client_passes_the_suite() => service.RunScenariosAsync(["--lanes", "5", .. ConformanceDrivers.Dotnet]);
 }
 
 /// <summary>The real service for the scenarios that can use one.</summary>

@@ -7,6 +7,9 @@ public sealed class PythonClientTests
 {
     private const string Python = "/usr/bin/python3";
 
+    /// <summary>The interpreter that runs the client. The long tier also names the newest one.</summary>
+    internal static string TestedPython { get; } = Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_PYTHON") ?? Python;
+
     [Fact]
     public Task Pytest_suite_passes() => PytestAsync("not long");
 
@@ -50,7 +53,7 @@ public sealed class PythonClientTests
         );
     }
 
-    private static Task<string> PytestAsync(string marker) => RunAsync(Tool.ServiceCommand, Python, "-m", "pytest", "-m", marker);
+    private static Task<string> PytestAsync(string marker) => RunAsync(Tool.ServiceCommand, TestedPython, "-m", "pytest", "-m", marker);
 
     /// <param name="command">Environment variable assignments, followed by a command.</param>
     private static Task<string> RunAsync(params string[] command) => Tool.RunAsync("env", ["--chdir=python", .. command]);
