@@ -86,6 +86,11 @@ internal static class QueueMutants
             "The window discards the result of a search before it applies updates.",
             new(Queues + "Dequeueing/ReadyWindow.cs", "_isFromIndex = true;", "")
         ),
+        Of(
+            "index-passes-the-tail",
+            "A search leaves out the messages that the tail does not count.",
+            new(Queues + "Indexing/QueueIndex.cs", "message.Name.Number < end &&", "")
+        ),
     ];
 
     private static (Mutant, string?) Of(string name, string guard, Edit edit) =>
