@@ -1,12 +1,14 @@
 """More calls at once than the process can open files."""
 
 import asyncio
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from lockservice import AsyncClient, Client, Unavailable
 from lockservice._http.call_limit import CallLimit
+from lockservice._http.messages import Request
 from lockservice.testing import LocalService
 
 from .support import TIMEOUT, FaultyProxy, async_test, eventually, run_program
@@ -119,3 +121,18 @@ def test_error_says_that_the_process_has_no_file_left(host: str, call: str) -> N
         asyncio.run(main())
     """
     assert run_program(f"http://{host}:1", program) == (0, "False\nTrue\n")
+
+
+def test_release_does_not_queue_behind_the_cleanup_of_cancelled_calls(
+    service: LocalService, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    thawed = threading.Event()
+    monkeypatch.setattr(Request, "as_try", lambda request: thawed.wait() and request)
+    with Client(service.url) as client, ThreadPoolExecutor() as threads:
+        lease = client.lock("beside-cleanup", ttl=3600).acquire()
+        try:
+            for _ in range(40):
+                client._session.lease_manager.undo_acquire(Request("GET", "/v1/locks/frozen"))
+            threads.submit(lease.release).result(TIMEOUT)
+        finally:
+            thawed.set()

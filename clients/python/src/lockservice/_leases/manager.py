@@ -7,7 +7,7 @@ import contextlib
 import logging
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from dataclasses import replace
 
 from .._background import run_detached, start_thread
@@ -41,14 +41,16 @@ _CLOSE_POLL_INTERVAL = 0.01
 class LeaseManager:
     """Keeps a process's leases alive and ends them.
 
-    Cleanup runs on a thread pool, so neither task cancellation nor ``KeyboardInterrupt`` can cut it short. The
-    interpreter waits for the pool before it exits.
+    Cleanup runs on thread pools, so neither task cancellation nor ``KeyboardInterrupt`` can cut it short. The
+    interpreter waits for the pools before it exits.
     """
 
     def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
         self._transport = Transport(endpoints, retry_timeout)
         self._renewer = Renewer(self._renew, _MAX_LEASES_PER_REQUEST, self._watch_revocations)
         self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
+        # Callers with short deadlines abandon many requests at a frozen instance. No release may queue behind those.
+        self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
         self._work: dict[LeaseState, object] = {}
@@ -129,7 +131,7 @@ class LeaseManager:
             if "leaseId" in (grant := response.json()):
                 self._release([LeaseState.from_grant(grant, response.sent_at, request.path)])
 
-        self._in_background(undo)
+        self._in_background(undo, self._undo_executor)
 
     def undo_dequeue(self, queue_path: str, request: Request) -> None:
         """Returns the messages that an abandoned dequeue may have received."""
@@ -138,7 +140,7 @@ class LeaseManager:
             messages = self._transport.send(request.as_try(), timeout=self._undo_timeout).json()["messages"]
             self._return_messages(queue_path, [message["leaseId"] for message in messages], "released")
 
-        self._in_background(undo)
+        self._in_background(undo, self._undo_executor)
 
     def return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
         """Makes messages available again without a backoff, in the background."""
@@ -203,8 +205,9 @@ class LeaseManager:
         self._transport.close_idle_connections()
         if not self._work and not self._messages:
             self._executor.shutdown(wait=False)
+            self._undo_executor.shutdown(wait=False)
 
-    def _in_background(self, cleanup: Callable[[], object]) -> Future[None] | None:
+    def _in_background(self, cleanup: Callable[[], object], executor: Executor | None = None) -> Future[None] | None:
         def run() -> None:
             try:
                 cleanup()
@@ -214,7 +217,7 @@ class LeaseManager:
                     _log.warning("Cleanup failed, so a lease may remain until it expires: %r", error)
 
         try:
-            future = self._executor.submit(run_detached, run)
+            future = (executor or self._executor).submit(run_detached, run)
         except RuntimeError:  # The interpreter is exiting, or the client is closed.
             run_detached(run)
             return None
