@@ -13,7 +13,7 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Awaitable, Coroutine
-from concurrent.futures import Future
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from lockservice import AsyncClient, Client, LeaseLost, Message, RejectMessage, ReleaseMessage, ServiceError
@@ -23,6 +23,8 @@ leases: dict[str, Any] = {}
 workers: dict[str, tuple[threading.Event, asyncio.Task[None]]] = {}
 spawned: dict[str, list[asyncio.Future[Any]]] = {}
 consumers: list[asyncio.Future[Any]] = []
+thread_starter = ThreadPoolExecutor(1)
+"""Starting thousands of threads can take a minute, but ``spawn`` must return at once."""
 sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
 
 
@@ -43,7 +45,8 @@ def in_background(steps: Awaitable[Any]) -> asyncio.Future[Any]:
     if USE_ASYNCIO:
         return asyncio.create_task(answer_of(steps))
     answer: Future[Any] = Future()
-    threading.Thread(target=lambda: answer.set_result(run_blocking(answer_of(steps))), daemon=True).start()
+    thread = threading.Thread(target=lambda: answer.set_result(run_blocking(answer_of(steps))), daemon=True)
+    thread_starter.submit(thread.start)
     return asyncio.wrap_future(answer)
 
 
@@ -67,6 +70,8 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
                 await result(turn.publish(1))
             return {"value": turn.value}
         case "spawn":
+            if not USE_ASYNCIO and step["count"] >= 5000:
+                sys.setswitchinterval(1)  # As the README advises for thousands of threads.
             names = [step["step"]["name"].replace("{i}", str(number)) for number in range(step["count"])]
             spawned[step["id"]] = [in_background(execute(client, {**step["step"], "name": one})) for one in names]
         case "join":
