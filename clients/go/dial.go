@@ -2,13 +2,17 @@ package lockservice
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"os"
+	"runtime"
 	"time"
 )
 
 const (
 	// connectTimeout allows for one lost SYN, which is resent after a second.
 	connectTimeout = 1500 * time.Millisecond
+	connectTick    = 100 * time.Millisecond
 	// nextAddressDelay is the Connection Attempt Delay of RFC 8305 (Happy Eyeballs).
 	nextAddressDelay = 250 * time.Millisecond
 )
@@ -64,8 +68,7 @@ func dialAny(ctx context.Context, hosts []string, port string) (net.Conn, error)
 }
 
 func dialOne(ctx context.Context, address string, results chan<- dialResult) {
-	dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: 5 * time.Second}
-	connection, err := dialer.DialContext(ctx, "tcp", address)
+	connection, err := connectInTime(ctx, address)
 	select {
 	case results <- dialResult{connection, err}:
 	case <-ctx.Done():
@@ -73,4 +76,26 @@ func dialOne(ctx context.Context, address string, results chan<- dialResult) {
 			_ = connection.Close()
 		}
 	}
+}
+
+// connectInTime gives up after connectTimeout. A deadline would also count the time until the dialing goroutine runs again, and so abort
+// every connect of a process that is short of CPU time. The timeout is therefore counted in ticks, each of which lets other goroutines run.
+func connectInTime(parent context.Context, address string) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(parent)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for left := connectTimeout; left > 0; left -= connectTick {
+			if sleep(ctx, connectTick) != nil {
+				return
+			}
+			runtime.Gosched()
+		}
+	}()
+	dialer := net.Dialer{KeepAlive: 5 * time.Second}
+	connection, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil && ctx.Err() != nil && parent.Err() == nil {
+		return nil, fmt.Errorf("dial tcp %s: %w", address, os.ErrDeadlineExceeded)
+	}
+	return connection, err
 }

@@ -6,7 +6,10 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -65,4 +68,33 @@ func TestSlowLookupIsNotCutShortByTheConnectTimeout(t *testing.T) {
 	if _, err := dial(context.Background(), "tcp", "slow.invalid:1"); !strings.Contains(err.Error(), "the lookup's own result") {
 		t.Error(err)
 	}
+}
+
+// It is not parallel, because it starves the process. Each busy goroutine runs for at least 10 ms before it is preempted.
+func TestConnectSucceedsInAProcessThatIsShortOfCPUTime(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var isDone atomic.Bool
+	defer isDone.Store(true)
+	var started sync.WaitGroup
+	for i := 0; i < 200; i++ {
+		started.Add(1)
+		go func() {
+			started.Done()
+			for !isDone.Load() {
+			}
+		}()
+	}
+	started.Wait()
+	results := make(chan dialResult, 1)
+	dialOne(context.Background(), listener.Addr().String(), results)
+	result := <-results
+	if result.err != nil {
+		t.Fatal(result.err)
+	}
+	result.connection.Close()
 }
