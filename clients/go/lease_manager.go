@@ -104,9 +104,12 @@ func (m *leaseManager) hold(result response, route string) (*Lease, error) {
 		ttl:     milliseconds(g.TTLMs),
 		route:   route,
 		manager: m,
-		onLost:  m.logLoss,
 		token:   g.FencingToken,
 		expiry:  g.expiry(result.sentAt),
+	}
+	// A lease that is too old on arrival never reaches the application, so that is not logged as a loss.
+	if lease.timeUntilLoss() > 0 {
+		lease.onLost = m.logLoss
 	}
 	m.renewer.add(lease)
 	return lease, nil

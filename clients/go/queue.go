@@ -181,7 +181,12 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 		// An error's text may quote binary data, which must not prevent the nack.
 		body["reason"] = strings.ToValidUTF8(reason, "\uFFFD")
 	}
+	// The service also reports a message as lost if an earlier call has settled it.
+	var unsettled []*Message
 	for _, message := range messages {
+		if !message.lease.wasReleased() {
+			unsettled = append(unsettled, message)
+		}
 		message.lease.beginPendingRelease()
 		defer message.lease.endPendingRelease()
 	}
@@ -195,7 +200,7 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 		}
 	}
 	if errors.Is(err, ErrLeaseLost) {
-		return withCause(confirmLosses(messages, leaseIDs(messages)), err)
+		return withCause(confirmLosses(unsettled, leaseIDs(unsettled)), err)
 	}
 	// After a retry, "lost" may only mean that the first attempt has settled the messages.
 	if err != nil || result.mayBeDuplicate {
@@ -205,7 +210,7 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 	if err := result.decode(&reply); err != nil || len(reply.Lost) == 0 {
 		return err
 	}
-	return confirmLosses(messages, reply.Lost)
+	return confirmLosses(unsettled, reply.Lost)
 }
 
 // confirmLosses records the loss of the messages with these lease ids, and returns its error.
