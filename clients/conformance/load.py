@@ -82,11 +82,12 @@ class Case:
 
     @contextmanager
     def paused(self, seconds: float) -> Iterator[None]:
+        """The pause ends on time even if the block lasts longer, as starting thousands of threads can."""
         self._service.send_signal(signal.SIGSTOP)
-        end = time.monotonic() + seconds
+        resume = threading.Timer(seconds, self._service.send_signal, [signal.SIGCONT])
+        resume.start()
         yield
-        time.sleep(max(end - time.monotonic(), 0))
-        self._service.send_signal(signal.SIGCONT)
+        resume.join()
 
     def expect_unrelated_lock(self) -> None:
         expect({"held": True}, self.client.do("lease", name="unrelated"), "the unrelated lock")
