@@ -47,6 +47,7 @@ type requester struct {
 	// firstTries is a semaphore with one element for each running try. A call waits for it only until its own wait ends.
 	firstTries chan struct{}
 	waits      waitQueues
+	outage     outageClock
 	// probed has the base URLs of the instances that have a probe.
 	probed sync.Map
 	// recordClock measures the age of idempotency records. Tests replace it.
@@ -86,6 +87,9 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 	if call.needsKey {
 		call = call.with("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
 	}
+	if call.calledAt != 0 {
+		call.usedRetryTime = longer(call.usedRetryTime, r.outage.since(call.calledAt))
+	}
 	startedAt := now()
 	result, err := r.retry(ctx, call)
 	result.startedAt = startedAt
@@ -93,6 +97,7 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 		call.onAbandoned(func() (response, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 			defer cancel()
+			call.usedRetryTime = 0
 			return r.retry(ctx, call.withShorterWait(0))
 		})
 	}
@@ -250,6 +255,9 @@ func (r *requester) attempt(caller context.Context, baseURL string, call call, t
 	}
 	httpResponse, err := r.open(a, baseURL, call)
 	if err == nil {
+		if httpResponse.StatusCode < http.StatusMultipleChoices {
+			r.outage.record(nil)
+		}
 		result.response, err = a.read(httpResponse, result.sentAt)
 	} else if caller.Err() != nil {
 		r.startProbe(baseURL)
@@ -263,6 +271,7 @@ func (r *requester) attempt(caller context.Context, baseURL string, call call, t
 		result.isAmbiguous = result.problem.isAmbiguous()
 	}
 	if result.problem != nil && ctx.Err() == nil {
+		r.outage.record(result.problem)
 		r.blame(a, baseURL, result.problem)
 	}
 	return result

@@ -29,7 +29,8 @@ var (
 func (r *requester) sendWait(ctx context.Context, call call) (response, error) {
 	// The cap keeps sums of durations from overflowing.
 	call.wait = shorter(call.wait, Forever/4)
-	end := now() + call.wait
+	call.calledAt = now()
+	end := call.calledAt + call.wait
 	if call.waitKind == standingWait {
 		return r.waitAtService(ctx, call, end)
 	}

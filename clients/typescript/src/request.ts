@@ -41,6 +41,8 @@ export interface Request {
   endsLeases?: boolean;
   /** Set for a renewal, an extension or another write that may end a lease. Like a release, it does not queue behind ordinary calls. */
   servesLeases?: boolean;
+  /** When the wait began, on the clock of `now()`. */
+  calledAt?: number;
   /** Set for a try, which is retried at least until its call's wait ends, on the clock of `now()`. */
   retryUntil?: number;
   /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */

@@ -73,6 +73,8 @@ export class Requester {
   readonly #waits = new Waits();
   readonly #probes = new Probes(this.#closed.signal, (baseUrl) => this.#probe(baseUrl));
   #transport: Promise<Transport> | undefined;
+  /** Since when all attempts have failed, or `Infinity` if there is no outage. */
+  #outageStartedAt = Infinity;
   #outageLoggedAt = -Infinity;
 
   constructor(settings: Settings) {
@@ -204,9 +206,10 @@ export class Requester {
 
   #sendWaiting(original: Request & { signal: AbortSignal }, waitMs: number): Promise<Response> {
     const { path, body, signal, waitKind = "standing" } = original;
-    const waitEnd = now() + waitMs;
+    const calledAt = now();
+    const waitEnd = calledAt + waitMs;
     // The body is encoded later, with the rest of the wait. It is copied, because the caller may change its objects meanwhile.
-    const request = { ...original, body: body && parseJson(stringifyJson(body)) };
+    const request = { ...original, calledAt, body: body && parseJson(stringifyJson(body)) };
     const sendWait = () => this.#waitAtService(request, waitEnd);
     if (waitKind === "standing") {
       return sendWait();
@@ -249,10 +252,12 @@ export class Requester {
    * duplicate could do harm is retried only while the service still knows the key of every attempt that may have been applied.
    */
   async #retry(request: Request, encoded: Encoded, waitMs: number, turn?: Turn): Promise<Response> {
-    const { signal, retryUntil = -Infinity } = request;
+    const { signal, calledAt = Infinity, retryUntil = -Infinity } = request;
     const startedAt = turn?.startedAt ?? now();
     const waitEnd = startedAt + waitMs;
-    let retryEnd = Math.max(startedAt + this.retryTimeoutMs, retryUntil);
+    // The time that a waiting call has spent in the client's queues is retry time only during an outage.
+    const retryStart = Math.min(startedAt, Math.max(calledAt, this.#outageStartedAt));
+    let retryEnd = Math.max(retryStart + this.retryTimeoutMs, retryUntil);
     if (turn?.outage && now() >= retryEnd) {
       throw toError(clientProblem("unreachable", `Nothing was sent, because the calls ahead of this one failed. ${turn.outage.detail}`));
     }
@@ -342,17 +347,27 @@ export class Requester {
     const resendTimer = waitMs > MAX_WAIT_MS ? setTimeout(() => attempt.end(), RESEND_INTERVAL_MS) : undefined;
     const sentAt = now();
     try {
-      const response = await attempt.readAll(await this.#open(transport, baseUrl, request, attempt, signal));
+      const head = await this.#open(transport, baseUrl, request, attempt, signal);
+      if (head.status >= 200 && head.status < 300) {
+        this.#trackOutage(undefined);
+      }
+
+      const response = await attempt.readAll(head);
       const { status } = response;
       if ((status >= 200 && status < 300) || status === 304) {
         return { ...response, sentAt };
       }
 
       const problem = parseProblem(baseUrl, response);
+      this.#trackOutage(problem);
       this.#blame(transport, baseUrl, attempt, problem);
       return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem) };
     } catch (error) {
       const problem = unreachable(baseUrl, attempt, error);
+      if (!attempt.isCancelled) {
+        this.#trackOutage(problem);
+      }
+
       this.#blame(transport, baseUrl, attempt, problem, error);
       const isAmbiguous = attempt.mayHaveBeenSent;
       const isResendDue = attempt.isCancelled && !signal?.aborted;
@@ -361,6 +376,11 @@ export class Requester {
       clearTimeout(resendTimer);
       attempt.end();
     }
+  }
+
+  /** Takes the problem of an attempt, or undefined once a successful response or its heartbeats have begun. */
+  #trackOutage(problem: Schemas["Problem"] | undefined): void {
+    this.#outageStartedAt = problem && isInstanceFailure(problem) ? Math.min(this.#outageStartedAt, now()) : Infinity;
   }
 
   /** Waits for the response to begin. If the caller cancels before that, the instance may be frozen, so it is probed. */

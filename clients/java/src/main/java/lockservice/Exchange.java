@@ -263,6 +263,9 @@ final class Exchange implements AutoCloseable {
 
     private BodySubscriber<Void> onHead(ResponseInfo info) {
         deadline = Clock.now() + MAX_SILENCE;
+        if (info.statusCode() < 300) {
+            requester.outage.reset();
+        }
         head = info;
         progress.release();
         return BodySubscribers.ofByteArrayConsumer(chunk -> chunk.ifPresent(this::onData));

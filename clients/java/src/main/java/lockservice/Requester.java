@@ -31,6 +31,7 @@ final class Requester {
     final Credentials credentials;
     final long retryTimeout;
     final CloseSignal closeSignal = new CloseSignal();
+    final OutageClock outage = new OutageClock();
     final Probes probes = new Probes(this);
 
     /** The withdrawals of calls that were given up. */
@@ -89,7 +90,7 @@ final class Requester {
         return holderCalls.runUninterruptibly(Math.min(retryTimeout, call.retryLimit), withoutWait(call));
     }
 
-    Limiter.Sender withoutWait(Call call) {
+    private Limiter.Sender withoutWait(Call call) {
         return timeout -> new Round(this, call, 0, timeout).run();
     }
 

@@ -107,6 +107,7 @@ final class Round {
             } catch (LockServiceException e) {
                 failure = e;
             }
+            requester.outage.record(failure.problem);
             if (call.endsLease && mayBeApplied && failure instanceof LeaseLostException) {
                 return Response.ofEndedLease(sentAt);
             }

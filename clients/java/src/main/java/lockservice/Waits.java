@@ -37,7 +37,14 @@ final class Waits {
             return response.get();
         }
         // Rule 3: the resource may be free, and only the service knows.
-        return lastTries.run(requester.retryTimeout, requester.closeSignal, requester.withoutWait(call));
+        Limiter.Sender lastTry = timeout -> new Round(requester, call, 0, Math.min(timeout, retryTimeLeft(call, end))).run();
+        return lastTries.run(requester.retryTimeout, requester.closeSignal, lastTry);
+    }
+
+    /** The time that a call has spent in the client's queues is retry time only during an outage. */
+    private long retryTimeLeft(Call call, long end) {
+        long calledAt = end - call.wait;
+        return requester.retryTimeout - requester.outage.since(calledAt);
     }
 
     /** Rules 1 and 2. Returns nothing if the wait ends in the client. */
@@ -77,7 +84,7 @@ final class Waits {
             return Optional.empty();
         }
         try {
-            Response response = new Round(requester, call, 0, Math.max(requester.retryTimeout, end - Clock.now())).run();
+            Response response = new Round(requester, call, 0, Math.max(retryTimeLeft(call, end), end - Clock.now())).run();
             return isEmptyDequeue(response) && Clock.now() < end ? Optional.empty() : Optional.of(response);
         } catch (LockServiceException e) {
             if (isBusy(e) && Clock.now() < end) {
@@ -91,7 +98,7 @@ final class Waits {
         while (true) {
             long remaining = Math.max(1, end - Clock.now());
             try {
-                return new Round(requester, call, remaining, requester.retryTimeout).run();
+                return new Round(requester, call, remaining, retryTimeLeft(call, end)).run();
             } catch (LockServiceException e) {
                 // A longer wait can time out at the service if its resend is late, as after a suspension of the process.
                 if (remaining <= Call.MAX_WAIT || !isWaitTimeout(e.problem) || Clock.now() >= end) {
