@@ -58,18 +58,18 @@ internal sealed partial class Program
         app.Services.ValidateSettings();
         SettingsFile.AddTo(app);
 
-        app.UseCallers();
+        app.UseForwardedHeadersAndCors();
         app.Use(ApiPaths.KeepEncodedSlashesAsync);
         app.UsePathBase(app.Services.GetOptions<ServerOptions>().Prefix);
         app.UseRouting();
         app.UseMiddleware<AuditMiddleware>();
-        app.UseMiddleware<RequestConventions>();
-        app.UseMiddleware<BrowserGuard>();
-        app.UseIdentities();
-        app.UseMiddleware<CallerShares>();
-        app.UsePermissions();
-        app.UseMiddleware<FeatureGate>();
-        app.UseMiddleware<IgnoredInput>();
+        app.UseMiddleware<CommonHttpRulesMiddleware>();
+        app.UseMiddleware<BrowserGuardMiddleware>();
+        app.UseClientAuthentication();
+        app.UseMiddleware<ClientQuotaMiddleware>();
+        app.UseClientAuthorization();
+        app.UseMiddleware<FeatureGateMiddleware>();
+        app.UseMiddleware<RejectUnknownInputMiddleware>();
 
         RouteGroupBuilder recipes = app.MapGroup("").AddEndpointFilter(BufferedJson.FilterAsync).WithLoadShedding();
         recipes.MapLocks();

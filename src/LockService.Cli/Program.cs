@@ -53,8 +53,8 @@ internal static class Program
     {
         if (!OperatingSystem.IsWindows())
         {
-            Inherited.ReserveClosedStreams();
-            Inherited.Capture();
+            InheritedProcessState.ReserveClosedStreams();
+            InheritedProcessState.Capture();
         }
 
         if (arguments is [Guardian.Command, .. var job])
@@ -103,14 +103,14 @@ internal static class Program
             };
             int exitCode = await parsed.InvokeAsync(settings);
             StandardOutput.Write(output.ToString());
-            Signals.RaiseIfReceived(exitCode);
+            SignalDispatcher.RaiseIfReceived(exitCode);
             return exitCode;
         }
         catch (BrokenPipeException)
         {
             // The runtime ignores SIGPIPE. Now that the command has cleaned up, end as cat does: silently, by that signal.
-            Signals.Received = Posix.Pipe;
-            Signals.RaiseIfReceived(ExitCodes.Signal + Posix.Pipe);
+            SignalDispatcher.Received = Posix.Pipe;
+            SignalDispatcher.RaiseIfReceived(ExitCodes.Signal + Posix.Pipe);
             return ExitCodes.Signal + Posix.Pipe;
         }
         catch (LockServiceException e)

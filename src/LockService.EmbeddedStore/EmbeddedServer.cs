@@ -160,10 +160,10 @@ public sealed partial class EmbeddedServer : IDisposable
             "isro" => "rw",
             "envi" =>
                 $"Environment:\nzookeeper.version={Version}\nhost.name={Environment.MachineName}\nos.name={Environment.OSVersion.Platform}\nuser.name={Environment.UserName}\n",
-            "mntr" => $"zk_version\t{Version}\nzk_server_state\tstandalone\nzk_num_alive_connections\t{_loop.Core.SessionCount}\n"
-                + $"zk_znode_count\t{_loop.Core.NodeCount}\nzk_watch_count\t{_loop.Core.WatchCount}\n",
+            "mntr" => $"zk_version\t{Version}\nzk_server_state\tstandalone\nzk_num_alive_connections\t{_loop.StateMachine.SessionCount}\n"
+                + $"zk_znode_count\t{_loop.StateMachine.NodeCount}\nzk_watch_count\t{_loop.StateMachine.WatchCount}\n",
             "srvr" or "stat" => $"Zookeeper version: {Version}\n"
-                + $"Sessions: {_loop.Core.SessionCount}\nZxid: 0x{_loop.Core.Zxid:x}\nMode: standalone\nNode count: {_loop.Core.NodeCount}\n",
+                + $"Sessions: {_loop.StateMachine.SessionCount}\nZxid: 0x{_loop.StateMachine.Zxid:x}\nMode: standalone\nNode count: {_loop.StateMachine.NodeCount}\n",
             _ => null,
         };
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.EmbeddedStore;
 
-/// <summary>The server thread. It drives the <see cref="ServerCore"/> and implements group commit.</summary>
+/// <summary>The server thread. It drives the <see cref="ServerStateMachine"/> and implements group commit.</summary>
 /// <remarks>
 /// <para>
 /// Each round takes all requests from the <see cref="Inbox"/>, executes them, makes their changes durable with one disk flush, and sends
@@ -14,7 +14,7 @@ namespace LockService.EmbeddedStore;
 /// </para>
 /// <para>
 /// <b>Threading.</b> Only this thread changes the core and the outbox. Other threads add requests to the inbox, and read
-/// <see cref="DiskHeadroom"/> and the counters of <see cref="Core"/>.
+/// <see cref="DiskHeadroom"/> and the counters of <see cref="StateMachine"/>.
 /// </para>
 /// <para>
 /// <b>Failures.</b> If a round fails, none of its unsent responses is sent. The loop disconnects all clients and reloads the state from
@@ -42,7 +42,7 @@ internal sealed partial class ServerLoop : IDisposable
     private readonly ILogger _logger;
     private readonly HashSet<ClientConnection> _connections = [];
     private readonly Thread _thread;
-    private volatile ServerCore _core;
+    private volatile ServerStateMachine _stateMachine;
     private long _tickedAt;
     private long _diskHeadroom = DiskNotFull;
 
@@ -53,7 +53,7 @@ internal sealed partial class ServerLoop : IDisposable
         _options = options;
         _clock = clock;
         _logger = logger;
-        _core = Open();
+        _stateMachine = Open();
         _thread = new Thread(Run) { IsBackground = true, Name = "embedded-store" };
         _thread.Start();
     }
@@ -64,7 +64,7 @@ internal sealed partial class ServerLoop : IDisposable
     internal Outbox Outbox { get; } = new();
 
     /// <summary>The current core. Other threads may only read its counters, for monitoring.</summary>
-    internal ServerCore Core => _core;
+    internal ServerStateMachine StateMachine => _stateMachine;
 
     /// <inheritdoc cref="EmbeddedServer.DiskHeadroom"/>
     internal long? DiskHeadroom
@@ -81,23 +81,23 @@ internal sealed partial class ServerLoop : IDisposable
     {
         Inbox.Close();
         _thread.Join();
-        _core.Dispose();
+        _stateMachine.Dispose();
     }
 
-    private ServerCore Open()
+    private ServerStateMachine Open()
     {
         DurableMap? map = OpenMap();
         var store = new TreeStore(map);
         try
         {
-            var core = new ServerCore(_options, _clock, store, Outbox);
+            var stateMachine = new ServerStateMachine(_options, _clock, store, Outbox);
 
             // Limit the database file to four times MaxBytes. The loaded tree can be larger than MaxBytes, for example after a restart with
             // less memory. The limit is then based on the tree's size, because the file might already exceed the lower limit, which would
             // wrongly be reported as a full disk.
-            map?.LimitSize((4 * Math.Max(_options.MaxBytes, core.TreeBytes)) + JournalBytes);
-            PublishDiskHeadroom(core.DiskHeadroom);
-            return core;
+            map?.LimitSize((4 * Math.Max(_options.MaxBytes, stateMachine.TreeBytes)) + JournalBytes);
+            PublishDiskHeadroom(stateMachine.DiskHeadroom);
+            return stateMachine;
         }
         catch
         {
@@ -148,7 +148,7 @@ internal sealed partial class ServerLoop : IDisposable
             try
             {
                 Serve(received);
-                PublishDiskHeadroom(_core.DiskHeadroom);
+                PublishDiskHeadroom(_stateMachine.DiskHeadroom);
             }
             catch (Exception e)
             {
@@ -166,14 +166,14 @@ internal sealed partial class ServerLoop : IDisposable
         }
     }
 
-    private void Serve(IReadOnlyList<Received> received)
+    private void Serve(IReadOnlyList<ReceivedFrames> received)
     {
         int bytes = 0;
         foreach ((ClientConnection connection, FrameBatch? frames) in received)
         {
             if (frames is not { } batch)
             {
-                _core.Disconnected(connection);
+                _stateMachine.Disconnected(connection);
                 _connections.Remove(connection);
                 connection.Dispose();
                 continue;
@@ -188,11 +188,11 @@ internal sealed partial class ServerLoop : IDisposable
             for (int at = 0; at < batch.Length; )
             {
                 int length = BinaryPrimitives.ReadInt32BigEndian(batch.Buffer.AsSpan(at));
-                _core.Handle(connection, batch.Buffer.AsSpan(at + sizeof(int), length));
+                _stateMachine.Handle(connection, batch.Buffer.AsSpan(at + sizeof(int), length));
                 at += sizeof(int) + length;
                 if (connection.Unsent > RoundBytes)
                 {
-                    _core.Flush();
+                    _stateMachine.Flush();
                 }
             }
 
@@ -201,30 +201,30 @@ internal sealed partial class ServerLoop : IDisposable
             bytes += batch.Length;
             if (bytes > RoundBytes)
             {
-                _core.Flush();
+                _stateMachine.Flush();
                 bytes = 0;
             }
         }
 
         if (UntilTick() == TimeSpan.Zero)
         {
-            _core.Tick();
+            _stateMachine.Tick();
             _tickedAt = _clock.GetTimestamp();
         }
 
-        _core.Flush();
+        _stateMachine.Flush();
     }
 
     private TimeSpan UntilTick()
     {
-        TimeSpan left = ServerCore.TickInterval - _clock.GetElapsedTime(_tickedAt);
+        TimeSpan left = ServerStateMachine.TickInterval - _clock.GetElapsedTime(_tickedAt);
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     /// <summary>Disconnects all clients and reloads the state from disk. Retries until it succeeds or the server is stopped.</summary>
     private void Recover()
     {
-        _core.Dispose();
+        _stateMachine.Dispose();
         while (true)
         {
             foreach (ClientConnection connection in _connections)
@@ -236,7 +236,7 @@ internal sealed partial class ServerLoop : IDisposable
             Outbox.Abort();
             try
             {
-                _core = Open();
+                _stateMachine = Open();
                 return;
             }
             catch (Exception e)

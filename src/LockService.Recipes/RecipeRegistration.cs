@@ -17,20 +17,22 @@ namespace LockService.Recipes;
 /// <summary>Puts an instance together. Each feature lists its own components and sweeps in its folder.</summary>
 internal static class RecipeRegistration
 {
-    /// <summary>Lets a host inject a <see cref="Coordination"/> and each of its recipes, such as <see cref="LockRecipe"/>.</summary>
+    /// <summary>
+    /// Lets a host inject a <see cref="CoordinationInstance"/> and each of its recipes, such as <see cref="LockRecipe"/>.
+    /// </summary>
     /// <param name="host">The host's services.</param>
     /// <param name="getInstance">Creates or returns the instance. Called once.</param>
     /// <param name="addServices">The instance's <see cref="CoordinationOptions.AddServices"/>.</param>
     internal static void AddRecipes(
         this IServiceCollection host,
-        Func<IServiceProvider, Coordination> getInstance,
+        Func<IServiceProvider, CoordinationInstance> getInstance,
         Action<IServiceCollection>? addServices
     )
     {
         host.AddSingleton(getInstance);
         foreach (RecipeType recipe in Components(addServices).Select(service => service.ImplementationInstance).OfType<RecipeType>())
         {
-            host.AddSingleton(recipe.Type, provider => provider.GetRequiredService<Coordination>().Get(recipe.Type));
+            host.AddSingleton(recipe.Type, provider => provider.GetRequiredService<CoordinationInstance>().Get(recipe.Type));
         }
     }
 
@@ -40,7 +42,9 @@ internal static class RecipeRegistration
     )
         where T : class => services.AddSingleton<T>().AddSingleton(new RecipeType(typeof(T)));
 
-    /// <summary>Builds the container of one instance. <see cref="Lifecycle"/> decides the order in which components start.</summary>
+    /// <summary>
+    /// Builds the container of one instance. <see cref="ComponentLifecycle"/> decides the order in which components start.
+    /// </summary>
     internal static ServiceProvider BuildContainer(
         SessionManager sessions,
         CoordinationOptions options,

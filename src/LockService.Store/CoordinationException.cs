@@ -98,7 +98,7 @@ public sealed class NameTakenException(string name, string resource)
     : CoordinationException($"The name '{name}' in '{resource}' is in use by another principal. Choose a different name.");
 
 /// <summary>The resource's znode does not contain data that this version can read. Nothing was changed.</summary>
-public sealed class WrongKindException(string message) : CoordinationException(message)
+public sealed class UnreadableDataException(string message) : CoordinationException(message)
 {
     private const string Remedy = "If a newer version wrote it, run that version.";
 
@@ -109,7 +109,7 @@ public sealed class WrongKindException(string message) : CoordinationException(m
         $"This version cannot read the stored data in '{directory}'. {Remedy} Otherwise DELETE the resource to discard it.";
 
     /// <summary>The error for one of a resource's records, such as "a lease".</summary>
-    internal static WrongKindException UnreadableRecord(string of, string? znode = null) =>
+    internal static UnreadableDataException UnreadableRecord(string of, string? znode = null) =>
         new($"This version cannot read the stored record of {of}. {Remedy}") { Znode = znode };
 }
 

@@ -21,15 +21,15 @@ internal static class StoreRegistration
     internal static void AddStore(this IServiceCollection services)
     {
         services.AddSingleton<InstanceLifetime>();
-        services.AddSingleton<RequestLimit>();
+        services.AddSingleton<RequestSizeLimit>();
         services.AddSingleton<RetryPipelines>();
-        services.AddSingleton<StoreReader>();
+        services.AddSingleton<StoreClient>();
         services.AddSingleton(provider => new BatchedReads(
             provider.GetRequiredService<BackgroundWork>(),
             StoreLimits.BodiesAtOnce(provider.GetRequiredService<CoordinationOptions>())
         ));
         services.AddSingleton<DirectoryIndexes>();
-        services.AddSingleton<UnreadableLog>();
+        services.AddSingleton<UnreadableDataLogger>();
         services.AddSingleton<StoreQuotas>();
         services.AddSingleton(provider =>
         {
@@ -48,11 +48,11 @@ internal static class StoreRegistration
         services.AddSingleton<PeerCommitMonitor>();
         services.AddSingleton<SharedClock>();
         services.AddSingleton<BackgroundCleanups>();
-        services.AddSingleton<Sweeps>();
+        services.AddSingleton<SweepRunner>();
         services.AddSweep<StoreQuotas>("the usage samples", quotas => quotas.SweepAsync);
         services.AddSweep<SequenceZnodeSweep>("the sequence znodes", sweep => sweep.RunAsync);
 
-        services.AddSingleton<DocumentDirectories>();
+        services.AddSingleton<DocumentRepositories>();
         services.AddSingleton<PageReader>();
         services.AddSingleton<DocumentReader>();
         services.AddSingleton<DocumentCleanup>();

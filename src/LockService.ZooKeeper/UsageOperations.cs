@@ -30,7 +30,7 @@ public static class UsageOperations
     /// <exception cref="RequestRejectedException">
     /// The server rejected a request, for example with <see cref="ErrorCode.NoAuth"/>.
     /// </exception>
-    public static async Task<string> CountUsageAsync(
+    public static async Task<string> EnableUsageStatisticsAsync(
         this ZooKeeperClient client,
         string path,
         CancellationToken cancellationToken = default
@@ -75,7 +75,7 @@ public static class UsageOperations
 
     /// <summary>Reads a subtree's usage statistics from the connected server.</summary>
     /// <param name="client">The client that sends the request.</param>
-    /// <param name="sums">The path returned by <see cref="CountUsageAsync"/>.</param>
+    /// <param name="sums">The path returned by <see cref="EnableUsageStatisticsAsync"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on <see cref="ZooKeeperClient"/>.</param>
     /// <returns>The usage, or null if the statistics znode no longer exists.</returns>
     public static async Task<NodeUsage?> GetUsageAsync(

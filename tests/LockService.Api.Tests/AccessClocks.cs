@@ -27,7 +27,7 @@ internal sealed class AccessClocks
     {
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FileReloader>(provider, _files));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<CredentialFiles>(provider, Credentials));
-        services.AddSingleton(new CredentialWatch(Credentials));
+        services.AddSingleton(new CredentialLifetimeMiddleware(Credentials));
         services.ConfigureAll<AuthenticationSchemeOptions>(scheme => scheme.TimeProvider = Credentials);
         services.ConfigureAll<JwtBearerOptions>(scheme => scheme.TimeProvider = Credentials);
     }

@@ -81,7 +81,7 @@ internal sealed class ProxiedCluster : IAsyncDisposable
 internal sealed class ClusterInstance(ZooKeeperProxy proxy)
 {
     private readonly TaskCompletionSource _death = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Coordination _instance = new(
+    private readonly CoordinationInstance _instance = new(
         new CoordinationOptions
         {
             ZooKeeper = ConnectString.Parse(string.Join(',', Enumerable.Repeat(proxy.ConnectString, 4))),

@@ -29,7 +29,7 @@ namespace LockService.Recipes.Testing;
 internal sealed class TestInstance : IAsyncDisposable
 {
     private readonly TestServer _server;
-    private readonly Coordination _instance;
+    private readonly CoordinationInstance _instance;
 
     private TestInstance(TestServer server, string chroot, TimeSpan? storeDeadline, int sequenceZnodeVersions, ILoggerFactory? logs)
     {
@@ -48,7 +48,7 @@ internal sealed class TestInstance : IAsyncDisposable
             StoreDeadline = storeDeadline ?? TestTimeouts.StoreDeadline,
             SequenceZnodeVersions = sequenceZnodeVersions,
         };
-        _instance = new Coordination(
+        _instance = new CoordinationInstance(
             Options,
             TimeProvider.System,
             logs ?? LockLog.NewFactory(typeof(ForceRelease).FullName),
@@ -68,7 +68,7 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal SessionManager Sessions => _instance.Get<SessionManager>();
 
-    internal StoreReader Store => _instance.Get<StoreReader>();
+    internal StoreClient Store => _instance.Get<StoreClient>();
 
     internal CommitPipelines Pipelines => _instance.Get<CommitPipelines>();
 
@@ -76,7 +76,7 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal LockRecipe Locks => _instance.Locks;
 
-    internal ManyLeases ManyLeases => _instance.Leases;
+    internal BulkLeaseRecipe BulkLeases => _instance.BulkLeases;
 
     internal ElectionRecipe Elections => _instance.Elections;
 
@@ -94,7 +94,7 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal OnceRecipe Once => _instance.Once;
 
-    internal LeaseTable Leases => _instance.Get<LeaseTable>();
+    internal LeaseExpiryTable ExpiryTable => _instance.Get<LeaseExpiryTable>();
 
     /// <summary>The log of forced releases.</summary>
     internal FakeLogCollector LockLog { get; } = new();
@@ -131,7 +131,7 @@ internal sealed class TestInstance : IAsyncDisposable
     )
     {
         var instance = new TestInstance(server, chroot, storeDeadline, sequenceZnodeVersions, logs);
-        await Eventually.CompletesAsync("the instance is connected", instance.Sessions.ConnectedAsync(CancellationToken.None));
+        await Eventually.CompletesAsync("the instance is connected", instance.Sessions.WaitForClientAsync(CancellationToken.None));
         return instance;
     }
 
@@ -139,7 +139,7 @@ internal sealed class TestInstance : IAsyncDisposable
     internal T Get<T>() => _instance.Get<T>();
 
     /// <summary>Measures ZooKeeper's size limit now, so that a fault that the test injects hits its large write and not the measurement.</summary>
-    internal Task MeasureRequestLimitAsync() => Get<RequestLimit>().MeasureAsync(Eventually.DefaultDeadline, CancellationToken.None);
+    internal Task MeasureRequestLimitAsync() => Get<RequestSizeLimit>().MeasureAsync(Eventually.DefaultDeadline, CancellationToken.None);
 
     internal Task<CommitResult> CommitAsync(AtomicWrite write, CancellationToken cancellationToken = default) =>
         Pipelines.CommitAsync(write, Pipelines.NewDeadline(), cancellationToken);

@@ -12,7 +12,7 @@ namespace LockService.Recipes.Testing;
 /// <summary>Several service instances in one process that share one ZooKeeper root, and a client for inspecting the znodes.</summary>
 internal sealed class TestInstances : IAsyncDisposable
 {
-    private readonly List<Coordination> _started = [];
+    private readonly List<CoordinationInstance> _started = [];
 
     private TestInstances(string servers, string chroot)
     {
@@ -37,7 +37,7 @@ internal sealed class TestInstances : IAsyncDisposable
     /// <summary>Starts an instance.</summary>
     /// <param name="servers">The connect string, such as that of a proxy; null to connect directly.</param>
     /// <param name="change">Modifies the default options.</param>
-    internal Coordination Start(string? servers = null, Func<CoordinationOptions, CoordinationOptions>? change = null)
+    internal CoordinationInstance Start(string? servers = null, Func<CoordinationOptions, CoordinationOptions>? change = null)
     {
         var options = new CoordinationOptions
         {
@@ -46,12 +46,12 @@ internal sealed class TestInstances : IAsyncDisposable
             SessionTimeout = TestTimeouts.Session,
             StoreDeadline = TestTimeouts.StoreDeadline,
         };
-        var instance = new Coordination(change?.Invoke(options) ?? options, TimeProvider.System, NullLoggerFactory.Instance);
+        var instance = new CoordinationInstance(change?.Invoke(options) ?? options, TimeProvider.System, NullLoggerFactory.Instance);
         _started.Add(instance);
         return instance;
     }
 
-    internal async Task<bool> IsRegisteredAsync(Coordination instance) =>
+    internal async Task<bool> IsRegisteredAsync(CoordinationInstance instance) =>
         await Observer.GetChildrenAsync("/lockservice/instances") is { } registered
         && registered.Names.Select(InstanceRegistry.InstanceOf).Contains(instance.InstanceId);
 
@@ -69,7 +69,7 @@ internal sealed class TestInstances : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (Coordination instance in _started)
+        foreach (CoordinationInstance instance in _started)
         {
             await instance.DisposeAsync();
         }

@@ -11,7 +11,7 @@ internal static class TestTransactions
     internal static NewConfig Value(string json) => new(Encoding.UTF8.GetBytes(json), "application/json", "me", null);
 
     internal static Task<TransactionAnswer> RunAsync(
-        Coordination instance,
+        CoordinationInstance instance,
         TransactionCondition[] conditions,
         TransactionOperation[] then,
         TransactionOperation[]? otherwise = null

@@ -29,12 +29,12 @@ public sealed class CallRoundTripTests
     public Task Call_takes_two_round_trips_if_another_instance_wrote_last(string call) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", s_waiting, default));
             var counts = new List<int>();
             for (int i = 0; i < 21; i++)
             {
-                Coordination instance = instances[i % 2];
+                CoordinationInstance instance = instances[i % 2];
                 KeyedRequest key = TestKeys.Request($"key-{i}");
                 TimeSpan began = cluster.Now;
                 Task calling = call switch
@@ -54,7 +54,7 @@ public sealed class CallRoundTripTests
     public Task Acquire_and_release_at_different_instances_take_two_round_trips_each() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             List<int> acquires = [];
             List<int> releases = [];
             for (int i = 0; i < 21; i++)
@@ -76,7 +76,7 @@ public sealed class CallRoundTripTests
     public Task Rejected_acquire_takes_two_round_trips_and_three_at_an_instance_that_has_not_seen_the_lock() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             List<int> atGrantor = [];
             List<int> firstAtOther = [];
             List<int> againAtOther = [];
@@ -91,7 +91,7 @@ public sealed class CallRoundTripTests
 
             Assert.Equal((2, 3, 2), (Median(atGrantor), Median(firstAtOther), Median(againAtOther)));
 
-            async Task<int> CountRejectionAsync(Coordination instance, string name)
+            async Task<int> CountRejectionAsync(CoordinationInstance instance, string name)
             {
                 keys++;
                 var options = new AcquireOptions { Owner = "standby", Key = TestKeys.Request($"key-{keys}") };
@@ -107,7 +107,7 @@ public sealed class CallRoundTripTests
         Scenario.RunAsync(async cluster =>
         {
             const int slowdown = 4;
-            Coordination[] instances = cluster.StartDistant(2, slowdown * RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, slowdown * RoundTripMs / 2);
             var counts = new List<int>();
             for (int i = 0; i < 5; i++)
             {
@@ -128,7 +128,7 @@ public sealed class CallRoundTripTests
     public Task Handovers_of_a_busy_lock_take_few_round_trips(int count, double maxRoundTrips) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(count, 2);
+            CoordinationInstance[] instances = cluster.StartDistant(count, 2);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             var grants = new List<TimeSpan>();
             int keys = 0;
@@ -158,8 +158,8 @@ public sealed class CallRoundTripTests
     public Task Client_that_replays_keys_in_a_loop_soon_causes_no_failed_writes(int keys) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination first = cluster.StartWithoutSweeps();
-            await using Coordination second = cluster.StartWithoutSweeps();
+            await using CoordinationInstance first = cluster.StartWithoutSweeps();
+            await using CoordinationInstance second = cluster.StartWithoutSweeps();
             for (int i = 0; i < keys; i++)
             {
                 await IncrementAsync(first, i);
@@ -179,7 +179,7 @@ public sealed class CallRoundTripTests
 
             Assert.Equal(before + 1, (await cluster.Observer.SetDataAsync("/lockservice/idempotency", default, -1)).ModifiedZxid);
 
-            static Task<IncrementResult> IncrementAsync(Coordination instance, int key) =>
+            static Task<IncrementResult> IncrementAsync(CoordinationInstance instance, int key) =>
                 instance.Counters.IncrementAsync("c", new IncrementOptions { Key = TestKeys.Request($"{key}") }, default);
         });
 
@@ -187,11 +187,11 @@ public sealed class CallRoundTripTests
     public Task Retry_of_a_waiting_dequeue_at_another_instance_returns_its_messages_without_waiting() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             await instances[0].Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
             TimeSpan minute = TimeSpan.FromMinutes(1);
 
-            foreach (Coordination instance in instances)
+            foreach (CoordinationInstance instance in instances)
             {
                 Assert.Single(await instance.Queues.DequeueAsync("q", 1, minute, minute, TestKeys.Request("k"), default));
             }
@@ -207,7 +207,7 @@ public sealed class CallRoundTripTests
     /// <returns>The median number of round trips of each call. About once a second, a call takes one more to refresh the quotas.</returns>
     private static async Task<string> CountAsync(VirtualCluster cluster)
     {
-        Coordination distant = cluster.StartDistant(1, RoundTripMs / 2)[0];
+        CoordinationInstance distant = cluster.StartDistant(1, RoundTripMs / 2)[0];
         var counts = new List<(string Call, int RoundTrips)>();
         int calls = 0;
         TimeSpan minute = TimeSpan.FromMinutes(1);
@@ -244,7 +244,7 @@ public sealed class CallRoundTripTests
             counts.GroupBy(count => count.Call).Select(call => $"{call.Key} {call.Select(count => count.RoundTrips).Order().ElementAt(10)}")
         );
 
-        async Task<T> MeasureAsync<T>(string name, Func<Coordination, KeyedRequest, Task<T>> call)
+        async Task<T> MeasureAsync<T>(string name, Func<CoordinationInstance, KeyedRequest, Task<T>> call)
         {
             TimeSpan began = cluster.Now;
             calls++;

@@ -29,7 +29,7 @@ public sealed class ConcurrentRoundTripTests
     /// <summary>Runs each workload in turn with three clients, and returns the round trips of every call after the first cycles.</summary>
     private static async Task<ILookup<string, double>> MeasureAsync(VirtualCluster cluster, params Func<Client, Task>[] workloads)
     {
-        Coordination instance = cluster.StartDistant(1, RoundTripMs / 2)[0];
+        CoordinationInstance instance = cluster.StartDistant(1, RoundTripMs / 2)[0];
         await cluster.PassAsync(TimeSpan.FromSeconds(1));
         Client[] clients = [.. Enumerable.Range(0, 3).Select(number => new Client(cluster, instance, number))];
         foreach (Func<Client, Task> workload in workloads)
@@ -80,12 +80,12 @@ public sealed class ConcurrentRoundTripTests
         await client.CallAsync("read counter", _ => client.Instance.Counters.GetAsync(client.Name, default));
     }
 
-    private sealed class Client(VirtualCluster cluster, Coordination instance, int number)
+    private sealed class Client(VirtualCluster cluster, CoordinationInstance instance, int number)
     {
         private readonly Random _random = new(number);
         private int _calls;
 
-        internal Coordination Instance => instance;
+        internal CoordinationInstance Instance => instance;
 
         internal string Name { get; } = $"client-{number}";
 

@@ -61,7 +61,7 @@ public sealed class DistantEnsembleTests
         {
             const int counters = 64;
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 10);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 10);
             int changes = 0;
 
             // A starved increment would throw at its deadline.
@@ -94,7 +94,7 @@ public sealed class DistantEnsembleTests
             const int counters = 8;
             var ttl = TimeSpan.FromSeconds(1);
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = cluster.StartDistant(3, latencyMs: 10);
+            CoordinationInstance[] instances = cluster.StartDistant(3, latencyMs: 10);
             var granted = new List<TimeSpan>();
 
             async Task CountAsync(int caller)

@@ -15,7 +15,7 @@ public sealed class RecipeRegistrationTests
     public Task Instance_without_previews_serves_the_five_calls_and_sweeps() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { AddServices = null });
+            CoordinationInstance instance = cluster.Start(options => options with { AddServices = null });
 
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", new() { Owner = "ann" }, default));
             Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("a", new() { Owner = "bob" }, default));
@@ -23,6 +23,6 @@ public sealed class RecipeRegistrationTests
             Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId));
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             Assert.Single(await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default));
-            await instance.Get<Sweeps>().RunAsync(default);
+            await instance.Get<SweepRunner>().RunAsync(default);
         });
 }

@@ -32,7 +32,7 @@ public sealed class SuspectedCallerTests
     public Task Suspected_waiter_is_skipped_but_keeps_its_queue_position(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string held = await AcquireAsync(instance, kind, "holder", null, default);
             var liveness = new CallerLiveness();
             Task<string> silent = AcquireAsync(instance, kind, "silent", liveness, default);
@@ -63,7 +63,7 @@ public sealed class SuspectedCallerTests
     public Task Suspected_waiters_block_nothing_after_their_connections_close(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string held = await AcquireAsync(instance, kind, "holder", null, default);
             var liveness = new CallerLiveness();
             using var connection = new CancellationTokenSource();
@@ -111,7 +111,7 @@ public sealed class SuspectedCallerTests
 
     /// <returns>The lease id.</returns>
     private static async Task<string> AcquireAsync(
-        Coordination instance,
+        CoordinationInstance instance,
         string kind,
         string owner,
         CallerLiveness? liveness,
@@ -169,7 +169,7 @@ public sealed class SuspectedCallerTests
         }
     }
 
-    private static async Task ReleaseAsync(Coordination instance, string kind, string lease) =>
+    private static async Task ReleaseAsync(CoordinationInstance instance, string kind, string lease) =>
         Assert.True(
             await (
                 kind switch

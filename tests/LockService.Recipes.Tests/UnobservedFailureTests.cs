@@ -70,7 +70,7 @@ public sealed class UnobservedFailureTests
     {
         await using TestInstances instances = await TestInstances.OnAsync(zooKeeper);
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
-        Coordination instance = instances.Start(proxy.ConnectString);
+        CoordinationInstance instance = instances.Start(proxy.ConnectString);
         // Wait for the registration, so that the injected faults hit the recipe's requests.
         await Eventually.TrueAsync("the instance is registered", async () => await instances.IsRegisteredAsync(instance));
         LockRecipe other = instances.Start().Locks;

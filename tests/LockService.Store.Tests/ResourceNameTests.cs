@@ -53,12 +53,12 @@ public sealed class ResourceNameTests
     [InlineData("a+b", "~YSti")]
     public void Lease_id_is_URL_safe_and_has_one_spelling(string name, string suffix)
     {
-        string node = Lease.NewNode(LeaseKind.Lock);
+        string node = LeaseId.NewNodeName(LeaseKind.Lock);
 
-        Assert.Equal(node + suffix, Lease.IdOf(node, name));
-        Assert.Equal(name, Lease.Parse("/root", node + suffix)?.Resource.Name);
+        Assert.Equal(node + suffix, LeaseId.Format(node, name));
+        Assert.Equal(name, LeaseId.Parse("/root", node + suffix)?.Resource.Name);
         Assert.All([".a/b", "~cmVwb3J0", "~YS9i=", "~YS 9i", "~YSB", "~_w", "~", "."], other =>
-            Assert.Null(Lease.Parse("/root", node + other))
+            Assert.Null(LeaseId.Parse("/root", node + other))
         );
     }
 }

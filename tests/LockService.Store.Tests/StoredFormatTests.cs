@@ -85,7 +85,7 @@ public sealed class StoredFormatTests
     {
         var tree = new QueueTree("", "q", "0123456789abcdef");
         var message = new MessageName(1, 2_000, 3, MessageName.GroupOf("group")) { Nonce = 4, Kilobytes = 5 };
-        var counters = CounterKind.Create(sharedClock: null!);
+        var counters = CounterFormat.Create(sharedClock: null!);
         var bucket = new TokenBucket(2, 3, new RateLimitPolicy(4, 5, 6))
         {
             KeepUntil = 7,
@@ -99,12 +99,12 @@ public sealed class StoredFormatTests
             $"restored root: {Text(StoreLayout.AfterRestore(StoreLayout.Mark.ToArray(), keepsLeases: false))}",
             $"resource name: {ResourceName.ToNode("a/b c%=.é😀")}",
             .. LeaseKind.All.Select(kind => $"lease kind: {kind.Code} in {kind.Folder}"),
-            $"lease ids: {Lease.IdOf("node", "name")} {Lease.IdOf("node", "a/b")}",
+            $"lease ids: {LeaseId.Format("node", "name")} {LeaseId.Format("node", "a/b")}",
             $"page: {new PageName("list", 1).PathIn("")}",
             $"{counters.Name}: {Text(counters.Write(new StoredCounter(-1, null)))}",
             $"{counters.Name} with a TTL: {Text(counters.Write(new StoredCounter(1, 2)))}",
-            $"{ValueKind.Instance.Name}: {Text(ValueKind.Instance.Write(new ComputedValue("{}"u8.ToArray(), 1, 2)))}",
-            $"{RateLimitKind.Instance.Name}: {Text(RateLimitKind.Instance.Write(new RateLimit(1, [bucket, window])))}",
+            $"{OnceValueFormat.Instance.Name}: {Text(OnceValueFormat.Instance.Write(new ComputedValue("{}"u8.ToArray(), 1, 2)))}",
+            $"{RateLimitFormat.Instance.Name}: {Text(RateLimitFormat.Instance.Write(new StoredRateLimit(1, [bucket, window])))}",
             $"group: {Text(GroupListing.Mark)}",
             $"member: {MemberRecord.NodeOf("ann")}",
             $"queue: {tree.Pointer} {tree.Tail} {tree.Returns}",

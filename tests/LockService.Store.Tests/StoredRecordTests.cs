@@ -66,7 +66,7 @@ public sealed class StoredRecordTests
                 Ttl = TimeSpan.FromMinutes(1),
                 Mode = LockMode.Shared,
             };
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default));
             string lease = $"{Lock}/{Assert.Single((await cluster.Observer.GetChildrenAsync(Lock))!.Names)}";
             await AddFieldAsync(cluster, Lock);
@@ -85,7 +85,7 @@ public sealed class StoredRecordTests
         Scenario.RunAsync(async cluster =>
         {
             var lease = TimeSpan.FromMinutes(1);
-            await using (Coordination newer = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance newer = cluster.StartWithoutSweeps())
             {
                 await newer.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, default);
                 Assert.Single(await newer.Queues.DequeueAsync("q", 1, TimeSpan.Zero, lease, default));
@@ -95,7 +95,7 @@ public sealed class StoredRecordTests
             string delivery = await OnlyChildAsync(cluster, await OnlyChildAsync(cluster, $"{backlog}/deliveries"));
             await AddFieldAsync(cluster, $"{backlog}/tail");
             await AddFieldAsync(cluster, delivery);
-            Coordination older = cluster.Start();
+            CoordinationInstance older = cluster.Start();
 
             Assert.Single(await older.Queues.DequeueAsync("q", 1, 5 * lease, lease, default));
             await older.Queues.EnqueueAsync("q", [new NewMessage("2"u8.ToArray())], null, default);
@@ -148,7 +148,7 @@ public sealed class StoredRecordTests
 
     /// <summary>The types that the serializer contexts of the recipes declare, so that a new stored type is covered too.</summary>
     internal static IEnumerable<JsonTypeInfo> DeclaredTypes() =>
-        from layer in (Type[])[typeof(StoredRecord), typeof(Coordination), typeof(PreviewRegistration)]
+        from layer in (Type[])[typeof(StoredRecord), typeof(CoordinationInstance), typeof(PreviewRegistration)]
         from context in layer.Assembly.GetTypes()
         where context.IsSubclassOf(typeof(JsonSerializerContext))
         let instance = (JsonSerializerContext)context.GetProperty("Default", BindingFlags.Public | BindingFlags.Static)!.GetValue(null)!

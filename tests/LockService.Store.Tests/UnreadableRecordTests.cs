@@ -60,12 +60,12 @@ public sealed class UnreadableRecordTests
         {
             // The first instance has timers for the record, and the second finds it only in its sweeps.
             var log = new FakeLogCollector();
-            await using var first = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
-            (string path, Func<Coordination, Task> use) = await CreateAsync(cluster, first, kind);
+            await using var first = new CoordinationInstance(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            (string path, Func<CoordinationInstance, Task> use) = await CreateAsync(cluster, first, kind);
             string stored = Encoding.Latin1.GetString((await cluster.Observer.GetDataAsync(path))!.Data.Span);
             string changed = at is null ? inserted : stored.Insert(stored.IndexOf(at, StringComparison.Ordinal), inserted);
             Stat written = await cluster.Observer.SetDataAsync(path, Encoding.Latin1.GetBytes(changed), -1);
-            await using (Coordination stopped = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance stopped = cluster.StartWithoutSweeps())
             {
                 await stopped.Locks.AcquireAsync("good", s_lease, default);
                 await stopped.Groups.JoinAsync("good", s_member, default);
@@ -73,10 +73,10 @@ public sealed class UnreadableRecordTests
                 await stopped.Queues.DequeueAsync("good", 1, TimeSpan.Zero, s_ttl, default);
             }
 
-            await using var second = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await using var second = new CoordinationInstance(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
 
-            var error = await Assert.ThrowsAsync<WrongKindException>(() => use(second));
-            await second.Get<Sweeps>().RunAsync(default);
+            var error = await Assert.ThrowsAsync<UnreadableDataException>(() => use(second));
+            await second.Get<SweepRunner>().RunAsync(default);
             await cluster.PassAsync(4 * s_ttl);
 
             Assert.Contains("newer version", error.Message, StringComparison.Ordinal);
@@ -104,8 +104,8 @@ public sealed class UnreadableRecordTests
             await queues.NackAsync("q", [lease], TimeSpan.Zero, default);
             await cluster.Observer.SetDataAsync(Assert.Single(await nodes.PathsAsync(QueueFolder.Deliveries)), "v2"u8.ToArray(), -1);
 
-            await Assert.ThrowsAsync<WrongKindException>(() => queues.Messages.FindAsync("q", id, default));
-            await Assert.ThrowsAsync<WrongKindException>(() => queues.Messages.ChangeAsync("q", id, s_ttl, null, null, default));
+            await Assert.ThrowsAsync<UnreadableDataException>(() => queues.Messages.FindAsync("q", id, default));
+            await Assert.ThrowsAsync<UnreadableDataException>(() => queues.Messages.ChangeAsync("q", id, s_ttl, null, null, default));
             Assert.Single((await queues.Messages.ListAsync("q", MessageState.Ready, "", 1, default))!.Items);
             await cluster.PassAsync(3 * s_ttl);
 
@@ -116,15 +116,15 @@ public sealed class UnreadableRecordTests
     public Task Unreadable_deduplication_key_does_not_fail_the_enqueues_that_are_batched_with_it() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
-            (string path, Func<Coordination, Task> use) = await CreateAsync(cluster, instance, "deduplication key");
+            CoordinationInstance instance = cluster.Start();
+            (string path, Func<CoordinationInstance, Task> use) = await CreateAsync(cluster, instance, "deduplication key");
             await cluster.Observer.SetDataAsync(path, "v2"u8.ToArray(), -1);
 
             Task inFlight = instance.Queues.EnqueueAsync("bad", [s_message], null, default);
             Task unreadable = use(instance);
             Task other = instance.Queues.EnqueueAsync("bad", [s_message with { DeduplicationKey = "other" }], null, default);
 
-            await Assert.ThrowsAsync<WrongKindException>(() => unreadable);
+            await Assert.ThrowsAsync<UnreadableDataException>(() => unreadable);
             await Task.WhenAll(inFlight, other);
         });
 
@@ -133,19 +133,19 @@ public sealed class UnreadableRecordTests
         Scenario.RunAsync(async cluster =>
         {
             NewMessage delayed = new("1"u8.ToArray()) { Delay = TimeSpan.FromHours(1) };
-            await using (Coordination stopped = cluster.Start())
+            await using (CoordinationInstance stopped = cluster.Start())
             {
                 await stopped.Queues.EnqueueAsync("q", [delayed with { Priority = 9 }, new("2"u8.ToArray())], null, default);
                 await stopped.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_ttl, default);
             }
 
             Stat written = await cluster.Observer.SetDataAsync($"{Root}/clock", "v2"u8.ToArray(), -1);
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
 
             var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 instance.Queues.EnqueueAsync("q", [delayed], null, default)
             );
-            await instance.Get<Sweeps>().RunAsync(default);
+            await instance.Get<SweepRunner>().RunAsync(default);
             await cluster.PassAsync(4 * s_ttl);
 
             Assert.Contains("newer version", error.Message, StringComparison.Ordinal);
@@ -163,22 +163,22 @@ public sealed class UnreadableRecordTests
     public Task Restore_reports_an_unreadable_lease_because_it_cannot_end_it(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination stopped = cluster.Start())
+            await using (CoordinationInstance stopped = cluster.Start())
             {
                 await cluster.Observer.SetDataAsync((await CreateAsync(cluster, stopped, kind)).Path, "v2"u8.ToArray(), -1);
             }
 
             var log = new FakeLogCollector();
-            await RestoredLeases.ExpireAsync(cluster.Options(), long.MaxValue, cluster.Clock, log.NewFactory(), default);
+            await RestoredLeaseExpirer.ExpireAsync(cluster.Options(), long.MaxValue, cluster.Clock, log.NewFactory(), default);
 
             FakeLogRecord error = Assert.Single(log.GetSnapshot(), line => line.Level == LogLevel.Error);
             Assert.Contains("could not be ended", error.Message, StringComparison.Ordinal);
         });
 
     /// <summary>Stores a record, and returns its znode and a request that needs it.</summary>
-    private static async Task<(string Path, Func<Coordination, Task> Use)> CreateAsync(
+    private static async Task<(string Path, Func<CoordinationInstance, Task> Use)> CreateAsync(
         VirtualCluster cluster,
-        Coordination instance,
+        CoordinationInstance instance,
         string kind
     )
     {
@@ -186,7 +186,7 @@ public sealed class UnreadableRecordTests
         NewMessage keyed = s_message with { DeduplicationKey = "key" };
         string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("bad", s_lease, default))).LeaseId;
         string member = (await instance.Groups.JoinAsync("bad", s_member, default))!.LeaseId;
-        await NodeTree.EnsureAsync(cluster.Observer, $"{Root}/elections/bad", default, default);
+        await ZnodeCreator.EnsureAsync(cluster.Observer, $"{Root}/elections/bad", default, default);
         await instance.Counters.SetAsync("bad", 1, StateCondition.None, key, default);
         await instance.Configuration.PutAsync("bad", s_config, StateCondition.None, null);
         await instance.Queues.EnqueueAsync("bad", [keyed, s_message with { Delay = s_ttl }], null, default);
@@ -196,8 +196,8 @@ public sealed class UnreadableRecordTests
         return kind switch
         {
             "lock" => ($"{Root}/locks/bad", other => other.Locks.AcquireAsync("bad", s_lease, default)),
-            "lease" => (Lease.Parse(Root, lease)!.Path, other => other.Locks.RenewAsync("bad", lease, s_ttl, default)),
-            "lease in a transaction" => (Lease.Parse(Root, lease)!.Path, Transaction(new TransactionCondition.Lease(lease))),
+            "lease" => (LeaseId.Parse(Root, lease)!.Path, other => other.Locks.RenewAsync("bad", lease, s_ttl, default)),
+            "lease in a transaction" => (LeaseId.Parse(Root, lease)!.Path, Transaction(new TransactionCondition.Lease(lease))),
             "election in a transaction" => ($"{Root}/elections/bad", Transaction(new TransactionCondition.Election("bad", 1))),
             "counter" => ($"{Root}/counters/bad", other => other.Counters.SetAsync("bad", 2, StateCondition.None, null, default)),
             "idempotency record" => ($"{IdempotentRequests.PathOf(Root)}/{key.Shard}/{key.Digest}", other =>
@@ -205,7 +205,7 @@ public sealed class UnreadableRecordTests
             ),
             "configuration" => ($"{Root}/config/bad", other => other.Configuration.PutAsync("bad", s_config, StateCondition.None, null)),
             "member" => ($"{Root}/groups/bad/{MemberRecord.NodeOf("ann")}", other => other.Groups.JoinAsync("bad", s_member, default)),
-            "member's lease" => (Lease.Parse(Root, member)!.Path, other => other.Groups.JoinAsync("bad", s_member, default)),
+            "member's lease" => (LeaseId.Parse(Root, member)!.Path, other => other.Groups.JoinAsync("bad", s_member, default)),
             "assignment" => ($"{Root}/groups/bad", other => other.Groups.AssignAsync("bad", member, new() { Partitions = 1 }, default)),
             "pointer" => (tree.Pointer, other => other.Queues.EnqueueAsync("bad", [keyed], null, default)),
             "tail" => (tree.Tail, other => other.Queues.SetAsync("bad", new QueueSettings(), StateCondition.None, null, default)),
@@ -216,7 +216,7 @@ public sealed class UnreadableRecordTests
         };
     }
 
-    private static Func<Coordination, Task> Transaction(TransactionCondition condition) =>
+    private static Func<CoordinationInstance, Task> Transaction(TransactionCondition condition) =>
         instance =>
             instance.Transactions.RunAsync(
                 [condition],

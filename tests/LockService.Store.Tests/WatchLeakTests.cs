@@ -30,7 +30,7 @@ public sealed class WatchLeakTests
         Wait = 40 * s_second,
     };
 
-    private static readonly Dictionary<string, Func<Coordination, string, Task>> s_uses = new()
+    private static readonly Dictionary<string, Func<CoordinationInstance, string, Task>> s_uses = new()
     {
         ["queue that is deleted"] = async (instance, name) =>
         {
@@ -98,7 +98,7 @@ public sealed class WatchLeakTests
     public Task Queue_whose_tail_cannot_be_parsed_leaves_no_watch() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await DrainAsync(instance, "q");
             await cluster.PassAsync(10 * s_second);
             int before = cluster.WatchCount;
@@ -130,7 +130,7 @@ public sealed class WatchLeakTests
         await CheckAsync(instances.Start(), uses, server.CountWatchesAsync);
     }
 
-    private static async Task CheckAsync(Coordination instance, IEnumerable<string> uses, Func<Task<int>> countWatches)
+    private static async Task CheckAsync(CoordinationInstance instance, IEnumerable<string> uses, Func<Task<int>> countWatches)
     {
         await Task.WhenAll(
             uses.SelectMany((use, kind) => Enumerable.Range(0, Names).Select(i => s_uses[use](instance, $"name-{kind}-{i}")))
@@ -143,7 +143,7 @@ public sealed class WatchLeakTests
         );
     }
 
-    private static async Task DrainAsync(Coordination instance, string name)
+    private static async Task DrainAsync(CoordinationInstance instance, string name)
     {
         await instance.Queues.EnqueueAsync(name, TestMessages.Bodies(1), default);
         while (await instance.Queues.DequeueAsync(name, 1, s_second, 60 * s_second, default) is [LeasedMessage message])

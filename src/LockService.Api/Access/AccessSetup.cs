@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;
 
-/// <summary>Sets up ASP.NET Core authentication, and authorization through <see cref="AccessCheck"/>.</summary>
+/// <summary>Sets up ASP.NET Core authentication, and authorization through <see cref="RequestAuthorizer"/>.</summary>
 internal static class AccessSetup
 {
     /// <summary>Registers all authentication schemes. <see cref="SchemeOf"/> selects only among those that are configured.</summary>
@@ -16,43 +16,46 @@ internal static class AccessSetup
     {
         builder.Services.AddSingleton<ResourceKinds>();
         builder.Services.AddSingleton<CredentialFiles>();
-        builder.Services.AddSingleton<CredentialWatch>();
-        builder.Services.AddSingleton<TokenConfiguration>();
-        builder.Services.AddSingleton(services => new ProviderKeys(
+        builder.Services.AddSingleton<CredentialLifetimeMiddleware>();
+        builder.Services.AddSingleton<TokenConfigurationManager>();
+        builder.Services.AddSingleton(services => new SigningKeyRefresher(
             OptionsOf(services).TokenAuthority is { } authority ? new IdentityProvider(authority, OptionsOf(services).TokenIssuer) : null,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILogger<ProviderKeys>>()
+            services.GetRequiredService<ILogger<SigningKeyRefresher>>()
         ));
-        builder.Services.AddHostedService(services => services.GetRequiredService<ProviderKeys>());
+        builder.Services.AddHostedService(services => services.GetRequiredService<SigningKeyRefresher>());
 
         // AddAuthentication would also add data protection, which writes a key file that this service does not need.
-        builder.Services.AddAuthenticationCore(authentication => authentication.DefaultScheme = KeyAuthentication.SchemeName);
+        builder.Services.AddAuthenticationCore(authentication => authentication.DefaultScheme = KeyAuthenticationHandler.SchemeName);
         builder.Services.TryAddSingleton(UrlEncoder.Default);
         var authentication = new AuthenticationBuilder(builder.Services);
-        authentication.AddScheme<AuthenticationSchemeOptions, KeyAuthentication>(KeyAuthentication.SchemeName, keys =>
+        authentication.AddScheme<AuthenticationSchemeOptions, KeyAuthenticationHandler>(KeyAuthenticationHandler.SchemeName, keys =>
         {
             keys.ForwardDefaultSelector = SchemeOf;
-            keys.ForwardChallenge = KeyAuthentication.SchemeName;
-            keys.ForwardForbid = KeyAuthentication.SchemeName;
+            keys.ForwardChallenge = KeyAuthenticationHandler.SchemeName;
+            keys.ForwardForbid = KeyAuthenticationHandler.SchemeName;
         });
-        authentication.AddScheme<JwtBearerOptions, TokenAuthentication>(TokenAuthentication.SchemeName, null);
+        authentication.AddScheme<JwtBearerOptions, TokenAuthenticationHandler>(TokenAuthenticationHandler.SchemeName, null);
         builder
-            .Services.AddOptions<JwtBearerOptions>(TokenAuthentication.SchemeName)
-            .Configure<IOptions<AccessOptions>, TokenConfiguration>(TokenAuthentication.Configure);
-        authentication.AddScheme<AuthenticationSchemeOptions, CertificateAuthentication>(CertificateAuthentication.SchemeName, null);
+            .Services.AddOptions<JwtBearerOptions>(TokenAuthenticationHandler.SchemeName)
+            .Configure<IOptions<AccessOptions>, TokenConfigurationManager>(TokenAuthenticationHandler.Configure);
+        authentication.AddScheme<AuthenticationSchemeOptions, CertificateAuthenticationHandler>(
+            CertificateAuthenticationHandler.SchemeName,
+            null
+        );
         builder
             .Services.AddAuthorizationBuilder()
             .SetFallbackPolicy(
                 new AuthorizationPolicyBuilder()
                     .RequireAssertion(asked =>
-                        asked.Resource is HttpContext context && AccessCheck.Admits(context, OptionsOf(context.RequestServices))
+                        asked.Resource is HttpContext context && RequestAuthorizer.Admits(context, OptionsOf(context.RequestServices))
                     )
                     .Build()
             );
     }
 
     /// <summary>Authenticates the client but rejects nothing yet, so that the quota middleware also counts unauthenticated requests.</summary>
-    internal static void UseIdentities(this WebApplication app)
+    internal static void UseClientAuthentication(this WebApplication app)
     {
         // Without these flags, WebApplication would add both middlewares at the start of the pipeline.
         IDictionary<string, object?> properties = ((IApplicationBuilder)app).Properties;
@@ -61,12 +64,12 @@ internal static class AccessSetup
         if (OptionsOf(app.Services).IsOn)
         {
             CredentialFiles files = app.Services.GetRequiredService<CredentialFiles>();
-            app.UseWhen(context => !IsKnownByKey(context, files), others => others.UseAuthentication());
+            app.UseWhen(context => !TryAuthenticateByKey(context, files), others => others.UseAuthentication());
         }
     }
 
     /// <summary>Enforces permissions. Must run between routing and the endpoints.</summary>
-    internal static void UsePermissions(this WebApplication app)
+    internal static void UseClientAuthorization(this WebApplication app)
     {
         AccessOptions options = OptionsOf(app.Services);
         if (!options.IsOn)
@@ -74,8 +77,8 @@ internal static class AccessSetup
             return;
         }
 
-        app.UseWhen(context => !AccessCheck.Admits(context, options), unauthenticated => unauthenticated.UseAuthorization());
-        app.Use(app.Services.GetRequiredService<CredentialWatch>().InvokeAsync);
+        app.UseWhen(context => !RequestAuthorizer.Admits(context, options), unauthenticated => unauthenticated.UseAuthorization());
+        app.Use(app.Services.GetRequiredService<CredentialLifetimeMiddleware>().InvokeAsync);
     }
 
     private static AccessOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<AccessOptions>>().Value;
@@ -83,9 +86,9 @@ internal static class AccessSetup
     /// <summary>
     /// A fast path for a valid API key, the most common credential. All other requests go through the slower authentication handlers.
     /// </summary>
-    private static bool IsKnownByKey(HttpContext context, CredentialFiles files)
+    private static bool TryAuthenticateByKey(HttpContext context, CredentialFiles files)
     {
-        if (files.Principals?.FindKey(KeyAuthentication.CredentialOf(context)) is not { } credential)
+        if (files.Principals?.FindKey(KeyAuthenticationHandler.CredentialOf(context)) is not { } credential)
         {
             return false;
         }
@@ -98,13 +101,13 @@ internal static class AccessSetup
     private static string? SchemeOf(HttpContext context)
     {
         AccessOptions options = OptionsOf(context.RequestServices);
-        ReadOnlySpan<char> credential = KeyAuthentication.CredentialOf(context);
+        ReadOnlySpan<char> credential = KeyAuthenticationHandler.CredentialOf(context);
         if (credential.IsEmpty)
         {
             bool hasCertificate = options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null;
-            return hasCertificate ? CertificateAuthentication.SchemeName : null;
+            return hasCertificate ? CertificateAuthenticationHandler.SchemeName : null;
         }
 
-        return options.AcceptsTokens && credential.Count('.') == 2 ? TokenAuthentication.SchemeName : null;
+        return options.AcceptsTokens && credential.Count('.') == 2 ? TokenAuthenticationHandler.SchemeName : null;
     }
 }

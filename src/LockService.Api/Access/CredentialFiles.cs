@@ -4,7 +4,9 @@ using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;
 
-/// <summary>The current content of the files that <see cref="AccessOptions"/> names. A property is null if its file is not configured.</summary>
+/// <summary>
+/// The current content of the files that <see cref="AccessOptions"/> names. A property is null if its file is not configured.
+/// </summary>
 internal sealed class CredentialFiles
 {
     private readonly ReloadedFile<KeyRing>? _principals;
@@ -15,7 +17,7 @@ internal sealed class CredentialFiles
     {
         if (options.Value.KeyFile is { } principals)
         {
-            _principals = files.Watch<KeyRing>(principals, (bytes, previous) => KeyRing.Read(bytes, previous, clock));
+            _principals = files.Watch<KeyRing>(principals, (bytes, previous) => KeyRing.LoadAndRevokeRemoved(bytes, previous, clock));
         }
 
         if (options.Value.TokenKeyFile is { } tokenKeys)

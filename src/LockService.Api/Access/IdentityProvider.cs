@@ -20,7 +20,7 @@ internal sealed class IdentityProvider(string authority, string? issuer, HttpMes
     };
 
     internal IdentityProvider(string authority, string? issuer)
-        : this(authority, issuer, OfflineTls.CreateHandler()) { }
+        : this(authority, issuer, OutgoingTlsPolicy.CreateHandler()) { }
 
     /// <exception cref="IOException">A document is unavailable or invalid. The message names its URL and the cause.</exception>
     internal async Task<SigningKeys> FetchKeysAsync(CancellationToken cancellationToken)

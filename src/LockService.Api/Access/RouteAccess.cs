@@ -9,7 +9,7 @@ namespace LockService.Api.Access;
 /// <param name="Kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
 /// <param name="Verb">The required permission level, or null to derive it from the HTTP method.</param>
 /// <param name="Area">The area with which operators can make the endpoint public, or null if it always requires authentication.</param>
-internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area)
+internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicEndpointGroup? Area)
 {
     /// <summary>The kind for endpoints about the service as a whole. It has no names, so only a permission on <c>*</c> covers it.</summary>
     internal const string Service = "service";
@@ -39,7 +39,12 @@ internal static class RouteAccessExtensions
     /// <param name="kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
     /// <param name="verb">The required level, if it differs from the default of <see cref="RouteAccess.VerbOf"/>.</param>
     /// <param name="area">The area with which operators can make the endpoints public.</param>
-    internal static TBuilder WithPermission<TBuilder>(this TBuilder endpoints, string? kind, Verb? verb = null, PublicArea? area = null)
+    internal static TBuilder WithPermission<TBuilder>(
+        this TBuilder endpoints,
+        string? kind,
+        Verb? verb = null,
+        PublicEndpointGroup? area = null
+    )
         where TBuilder : IEndpointConventionBuilder
     {
         if (endpoints is IEndpointRouteBuilder group && kind is not (null or RouteAccess.Service))

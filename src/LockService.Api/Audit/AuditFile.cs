@@ -10,7 +10,8 @@ namespace LockService.Api.Audit;
 
 /// <summary>
 /// Writes audit lines through Serilog's rolling file sink: <c>audit.log</c>, then <c>audit_001.log</c>, and so on. Serilog normally drops
-/// what it cannot write. This class throws instead, so that <see cref="AuditTrail"/> keeps the lines and retries. Not thread-safe.
+/// what it cannot write. This class throws instead, so that <see cref="BackgroundAuditWriter"/> keeps the lines and retries. Not
+/// thread-safe.
 /// </summary>
 /// <param name="path">The first file.</param>
 /// <param name="maxBytes">A new file is started by the first write after the current one has reached this size.</param>

@@ -7,12 +7,13 @@ using Microsoft.Extensions.Options;
 namespace LockService.Api.Audit;
 
 /// <summary>
-/// Sends the entries of the audit log to their output: as JSON through the <see cref="AuditTrail"/>, or as text through the logging
-/// framework. Requests come from the <see cref="AuditMiddleware"/>, and ended leases and dead letters from the recipes. Thread-safe.
+/// Sends the entries of the audit log to their output: as JSON through the <see cref="BackgroundAuditWriter"/>, or as text through the
+/// logging framework. Requests come from the <see cref="AuditMiddleware"/>, and ended leases and dead letters from the recipes.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class AuditLog : IDisposable
 {
-    private readonly AuditTrail _trail;
+    private readonly BackgroundAuditWriter _writer;
     private readonly AuditEvents _events;
     private readonly TimeProvider _clock;
     private readonly ILogger _log;
@@ -20,7 +21,7 @@ internal sealed partial class AuditLog : IDisposable
     private readonly bool _isJson;
 
     public AuditLog(
-        AuditTrail trail,
+        BackgroundAuditWriter auditWriter,
         AuditEvents events,
         IOptions<ServerOptions> server,
         IOptions<GuardOptions> guards,
@@ -28,7 +29,7 @@ internal sealed partial class AuditLog : IDisposable
         TimeProvider clock
     )
     {
-        _trail = trail;
+        _writer = auditWriter;
         _events = events;
         _clock = clock;
         _log = logs.CreateLogger(AuditMiddleware.Category);
@@ -44,11 +45,11 @@ internal sealed partial class AuditLog : IDisposable
     {
         if (_isJson)
         {
-            _trail.Add(category, AuditLine.Of(entry, _clock.GetUtcNow()));
+            _writer.Add(category, AuditLineFormatter.Of(entry, _clock.GetUtcNow()));
         }
         else if (entry.Request is { } context)
         {
-            string reason = AuditLine.ReasonOf(context, entry.Problem, entry.Names) is { } why ? $": {why}" : "";
+            string reason = AuditLineFormatter.ReasonOf(context, entry.Problem, entry.Names) is { } why ? $": {why}" : "";
             string caller = context.Principal ?? CallerAddress.Of(context);
             Log.Request(_log, entry.Message, reason, context.TraceIdentifier, caller);
         }
@@ -64,19 +65,19 @@ internal sealed partial class AuditLog : IDisposable
         _events.MessageDied -= OnMessageDied;
     }
 
-    private void OnLeaseEnded(EndedLease lease)
+    private void OnLeaseEnded(LeaseAuditEvent lease)
     {
-        if (IsEnabled && (lease.Ending is LeaseEnding.Released or LeaseEnding.Revoked || _trail.TryCountExpiry()))
+        if (IsEnabled && (lease.Reason is LeaseEndReason.Released or LeaseEndReason.Revoked || _writer.TryAdmitExpiry()))
         {
-            Write(AuditCategory.Change, AuditEntries.Ended(lease, _clock.GetUtcNow()));
+            Write(AuditCategory.Change, AuditEntryBuilder.Ended(lease, _clock.GetUtcNow()));
         }
     }
 
     private void OnMessageDied(DeadLetter letter)
     {
-        if (IsEnabled && (letter.WasNacked || _trail.TryCountExpiry()))
+        if (IsEnabled && (letter.WasNacked || _writer.TryAdmitExpiry()))
         {
-            Write(AuditCategory.Change, AuditEntries.Dead(letter));
+            Write(AuditCategory.Change, AuditEntryBuilder.Dead(letter));
         }
     }
 

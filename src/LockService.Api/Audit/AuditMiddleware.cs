@@ -13,7 +13,7 @@ namespace LockService.Api.Audit;
 /// Middleware that decides which requests go into the <see cref="AuditLog"/>: the history of leases, administrative changes, and requests
 /// rejected by authentication, authorization or a quota. Routine traffic is opt-in. Lease ids, API keys and bodies are never logged.
 /// </summary>
-internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, AuditTrail trail)
+internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, BackgroundAuditWriter auditWriter)
 {
     /// <summary>The log category, with which operators filter or disable the audit log.</summary>
     internal const string Category = "LockService.Audit";
@@ -82,19 +82,19 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
             : [new AuditedNames(failed.Kind, [failed.Name])];
         foreach (AuditedNames names in lost)
         {
-            log.Write(AuditCategory.Rejection, AuditEntries.Late(context, problem, names, request));
+            log.Write(AuditCategory.Rejection, AuditEntryBuilder.Late(context, problem, names, request));
         }
     }
 
     private static AuditEntry EntryOf(HttpContext context, ProblemKind? problem, AuditedReply? reply, AuditedNames names) =>
         reply is AuditedReply.Lease lease && ActionOf(context) is "acquire" or "campaign"
-            ? AuditEntries.Granted(context, names, lease, isReplay: context.Features.Get<KeyedRequest>() is { Replayed: true })
-            : AuditEntries.Request(context, problem, names);
+            ? AuditEntryBuilder.Granted(context, names, lease, isReplay: context.Features.Get<KeyedRequest>() is { Replayed: true })
+            : AuditEntryBuilder.Request(context, problem, names);
 
     /// <summary>The last segment of the route, such as <c>renew</c>, or the method if the route ends in a parameter.</summary>
     private static ReadOnlySpan<char> ActionOf(HttpContext context)
     {
-        string route = AuditLine.RouteOf(context);
+        string route = AuditLineFormatter.RouteOf(context);
         return route.EndsWith('}') ? HttpMethods.GetCanonicalizedValue(context.Request.Method) : route.AsSpan(route.LastIndexOf('/') + 1);
     }
 
@@ -123,7 +123,7 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
             _ => kind != "config",
         };
 
-    private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));
+    private bool TryCountRejection(HttpContext context) => auditWriter.TryAdmitRejection(CallerAddress.NameOf(context));
 
     /// <summary>Classifies a finished request, or returns null if it is not audited.</summary>
     private AuditCategory? CategoryOf(HttpContext context, RouteAccess? access, ProblemKind? problem)
@@ -149,7 +149,7 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
         return status switch
         {
             < 400 or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout => AuditCategory.Change,
-            StatusCodes.Status499ClientClosedRequest when context.GetEndpoint()!.Metadata.GetMetadata<MayWait>() is null =>
+            StatusCodes.Status499ClientClosedRequest when context.GetEndpoint()!.Metadata.GetMetadata<LongRunningMetadata>() is null =>
                 AuditCategory.Change,
             _ => null,
         };

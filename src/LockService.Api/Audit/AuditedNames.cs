@@ -61,7 +61,7 @@ internal readonly record struct AuditedNames(string? Kind, IReadOnlyList<string>
         int bytes = 0;
         foreach (string name in names)
         {
-            int length = AuditLine.Encode(name).Length + "\"\",".Length;
+            int length = AuditLineFormatter.Encode(name).Length + "\"\",".Length;
             if (bytes + length > MaxLength)
             {
                 yield return new AuditedNames(names.Key, part);

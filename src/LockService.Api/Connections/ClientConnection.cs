@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace LockService.Api.Connections;
 
 /// <summary>The admission state of one connection. It is pending until one of its requests is admitted, and in use after that.</summary>
-/// <param name="admission">The limiter for all connections.</param>
+/// <param name="limiter">The limiter for all connections.</param>
 /// <param name="connection">Kestrel's connection.</param>
 /// <param name="source">The client's IPv4 address or IPv6 network.</param>
-internal sealed class ClientConnection(ConnectionAdmission admission, ConnectionContext connection, IPAddress source)
+internal sealed class ClientConnection(ConnectionLimiter limiter, ConnectionContext connection, IPAddress source)
 {
     private int _silentSeconds;
     private volatile bool _hasBegun;
@@ -22,7 +22,7 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     internal ConnectionSlot Slot { get; } = new();
 
     /// <summary>
-    /// The node in the list of pending connections. Only <see cref="ConnectionAdmission"/> uses this and <see cref="IsInUse"/>, under its
+    /// The node in the list of pending connections. Only <see cref="ConnectionLimiter"/> uses this and <see cref="IsInUse"/>, under its
     /// lock.
     /// </summary>
     internal LinkedListNode<ClientConnection> PendingNode => field ??= new(this);
@@ -58,24 +58,24 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     {
         if (!_isAdmitted)
         {
-            admission.Refresh(this);
+            limiter.Refresh(this);
         }
     }
 
-    /// <inheritdoc cref="ConnectionAdmission.TryProtect"/>
-    internal bool TryProtect() => !_isAdmitted && admission.TryProtect(this);
+    /// <inheritdoc cref="ConnectionLimiter.TryProtect"/>
+    internal bool TryProtect() => !_isAdmitted && limiter.TryProtect(this);
 
-    /// <inheritdoc cref="ConnectionAdmission.Unprotect"/>
-    internal void Unprotect() => admission.Unprotect(this);
+    /// <inheritdoc cref="ConnectionLimiter.Unprotect"/>
+    internal void Unprotect() => limiter.Unprotect(this);
 
     /// <summary>Marks the connection as in use.</summary>
     /// <exception cref="ProblemException">Too many connections are in use.</exception>
     internal void Admit()
     {
-        if (!_isAdmitted && !admission.TryAdmit(this))
+        if (!_isAdmitted && !limiter.TryAdmit(this))
         {
-            int limit = admission.Limits.MaxConnections;
-            string? advice = admission.Limits.AreLowered ? "Raise the service's limit on open files first: it caps that setting." : null;
+            int limit = limiter.Limits.MaxConnections;
+            string? advice = limiter.Limits.AreLowered ? "Raise the service's limit on open files first: it caps that setting." : null;
             throw new ProblemException(new QuotaExceeded("connections", limit, limit, "LockService:MaxConnections", advice));
         }
 
@@ -102,7 +102,7 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     /// Enforces the idle timeout before the first byte; after it, Kestrel's own timeouts apply. Kestrel's heartbeat calls this every
     /// second.
     /// </summary>
-    internal void CountSecond()
+    internal void EnforceIdleTimeout()
     {
         if (_hasBegun)
         {
@@ -110,7 +110,7 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         }
 
         _silentSeconds++;
-        if (_silentSeconds > ConnectionAdmission.IdleTime.TotalSeconds)
+        if (_silentSeconds > ConnectionLimiter.IdleTime.TotalSeconds)
         {
             Abort();
         }

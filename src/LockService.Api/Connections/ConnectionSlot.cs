@@ -12,7 +12,7 @@ internal sealed class ConnectionSlot
     private volatile bool _closed;
 
     /// <exception cref="Problems.ProblemException">The client has reached its connection quota.</exception>
-    internal void Take(CallerQuota quota, string caller, int limit)
+    internal void Take(PerClientLimiter quota, string caller, int limit)
     {
         if (Volatile.Read(ref _taken)?.Caller == caller)
         {

@@ -24,11 +24,13 @@ internal static class HttpsSetup
     internal static void AddHttps(this WebApplicationBuilder builder)
     {
         ResolveCertificatePaths(builder.Configuration);
-        builder.Services.AddSingleton(_ => new HandshakeSlots(Environment.ProcessorCount));
+        builder.Services.AddSingleton(_ => new HandshakeLimiter(Environment.ProcessorCount));
         builder.Services.AddOptions<KestrelServerOptions>().Configure<IConfiguration, FileReloader, TimeProvider>(Configure);
     }
 
-    /// <summary>Adds <see cref="LimitedHandshake"/> if clients may send certificates. It must be the last middleware before TLS.</summary>
+    /// <summary>
+    /// Adds <see cref="ThrottledTlsConnection"/> if clients may send certificates. It must be the last middleware before TLS.
+    /// </summary>
     internal static void LimitHandshakes(this ListenOptions endpoint)
     {
         IServiceProvider services = endpoint.ApplicationServices;
@@ -42,11 +44,15 @@ internal static class HttpsSetup
             return;
         }
 
-        HandshakeSlots slots = services.GetRequiredService<HandshakeSlots>();
+        HandshakeLimiter limiter = services.GetRequiredService<HandshakeLimiter>();
         endpoint.Use(next =>
             async connection =>
             {
-                await using var limited = new LimitedHandshake(connection, connection.Features.Get<ClientConnection>()!.Source, slots);
+                await using var limited = new ThrottledTlsConnection(
+                    connection,
+                    connection.Features.Get<ClientConnection>()!.Source,
+                    limiter
+                );
                 await next(limited);
             }
         );
@@ -125,7 +131,7 @@ internal static class HttpsSetup
             handshake.ServerCertificateContext = own.Content.Context;
         }
 
-        if (handshake.ClientCertificateRequired && connection is LimitedHandshake limited)
+        if (handshake.ClientCertificateRequired && connection is ThrottledTlsConnection limited)
         {
             limited.Begin();
         }

@@ -4,21 +4,21 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace LockService.Api.Connections;
 
-/// <summary>Kestrel's socket transport, which accepts connections only as fast as <see cref="ConnectionAdmission"/> counts them.</summary>
+/// <summary>Kestrel's socket transport, which accepts connections only as fast as <see cref="ConnectionLimiter"/> counts them.</summary>
 /// <remarks>
 /// Kestrel accepts the whole listen backlog in one loop, and runs each connection's middleware later on the thread pool. A burst of
 /// connections would therefore use up the file descriptors before the first idle connection is evicted. In the backlog they need none.
 /// </remarks>
-internal sealed class PacedTransport(SocketTransportFactory sockets, ConnectionAdmission admission)
+internal sealed class PacedTransport(SocketTransportFactory sockets, ConnectionLimiter limiter)
     : IConnectionListenerFactory,
         IConnectionListenerFactorySelector
 {
     public bool CanBind(EndPoint endpoint) => sockets.CanBind(endpoint);
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken), admission);
+        new Listener(await sockets.BindAsync(endpoint, cancellationToken), limiter);
 
-    private sealed class Listener(IConnectionListener listener, ConnectionAdmission admission) : IConnectionListener
+    private sealed class Listener(IConnectionListener listener, ConnectionLimiter limiter) : IConnectionListener
     {
         public EndPoint EndPoint => listener.EndPoint;
 
@@ -27,7 +27,7 @@ internal sealed class PacedTransport(SocketTransportFactory sockets, ConnectionA
             ConnectionContext? connection = await listener.AcceptAsync(cancellationToken);
             if (connection is not null)
             {
-                await admission.ArriveAsync();
+                await limiter.ArriveAsync();
             }
 
             return connection;

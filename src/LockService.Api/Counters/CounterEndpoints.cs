@@ -25,16 +25,16 @@ internal static class CounterEndpoints
             .WithStoreProblems()
             .WithPermission("counters");
         counters.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listCounters").AllowStaleReads();
-        counters.MapPost("/{name}/increment", IncrementAsync).WithName("incrementCounter").WithCommandProblems().TakingIdempotencyKeys();
+        counters.MapPost("/{name}/increment", IncrementAsync).WithName("incrementCounter").WithCommandProblems().WithIdempotencyKey();
         counters.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getCounter").AllowStaleReads().WithWaiting();
         counters
             .MapPut("/{name}", SetAsync)
             .WithName("setCounter")
             .WithPermission("counters", Verb.Use)
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
-            .TakingReasons();
-        counters.MapDelete("/{name}", RemoveAsync).WithName("removeCounter").TakingIdempotencyKeys().TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
+        counters.MapDelete("/{name}", RemoveAsync).WithName("removeCounter").WithIdempotencyKey().WithReasonParameter();
     }
 
     /// <summary>List counters</summary>
@@ -61,12 +61,12 @@ internal static class CounterEndpoints
     /// first increment after the expiry starts from `initial` again. With `max`, that is a quota for a period.
     /// </remarks>
     private static async Task<Results<Ok<IncrementReply>, CounterOutOfRange>> IncrementAsync(
-        Command<IncrementRequest> command,
+        ResourceRequest<IncrementRequest> request,
         CounterRecipe counters,
         CancellationToken cancellationToken
     )
     {
-        (string name, IncrementRequest body, KeyedRequest? key) = command;
+        (string name, IncrementRequest body, KeyedRequest? key) = request;
         var options = new IncrementOptions
         {
             By = body.By,
@@ -89,7 +89,7 @@ internal static class CounterEndpoints
     /// missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change
     /// and otherwise returns 304. An expired counter does not exist.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<CounterReply>>, NotModified, ResourceNotFound, CounterOutOfRange>> GetAsync(
+    private static async Task<Results<ETagResult<Ok<CounterReply>>, NotModified, ResourceNotFound, CounterOutOfRange>> GetAsync(
         NameInPath path,
         CounterQuery query,
         IfNoneMatchHeader known,
@@ -124,22 +124,22 @@ internal static class CounterEndpoints
     /// compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that
     /// it does not.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<CounterReply>>, PreconditionFailed>> SetAsync(
-        Command<SetCounterRequest> command,
+    private static async Task<Results<ETagResult<Ok<CounterReply>>, PreconditionFailed>> SetAsync(
+        ResourceRequest<SetCounterRequest> request,
         Preconditions conditions,
         CounterRecipe counters,
         CancellationToken cancellationToken
     )
     {
         CounterState? counter = await counters.SetAsync(
-            command.Name,
-            command.Body.Value!.Value,
+            request.Name,
+            request.Body.Value!.Value,
             conditions.ToCondition(),
-            command.Key,
+            request.Key,
             cancellationToken,
-            Durations.FromMilliseconds(command.Body.TtlMs)
+            Durations.FromMilliseconds(request.Body.TtlMs)
         );
-        return counter is null ? new PreconditionFailed("counter", command.Name) : Tagged(counter);
+        return counter is null ? new PreconditionFailed("counter", request.Name) : Tagged(counter);
     }
 
     /// <summary>Delete a counter</summary>
@@ -150,7 +150,7 @@ internal static class CounterEndpoints
     private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         CounterRecipe counters,
         CancellationToken cancellationToken
     )
@@ -164,5 +164,6 @@ internal static class CounterEndpoints
         };
     }
 
-    private static Tagged<Ok<CounterReply>> Tagged(CounterState counter) => TypedResults.Ok(counter.ToReply()).WithETag(counter.Version);
+    private static ETagResult<Ok<CounterReply>> Tagged(CounterState counter) =>
+        TypedResults.Ok(counter.ToReply()).WithETag(counter.Version);
 }

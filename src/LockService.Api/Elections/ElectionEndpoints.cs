@@ -24,16 +24,11 @@ internal static class ElectionEndpoints
             .WithMetadata(ElectionExamples.All)
             .WithStoreProblems()
             .WithPermission("elections");
-        elections
-            .MapPost("/{name}/campaign", CampaignAsync)
-            .WithName("campaign")
-            .WithCommandProblems()
-            .WithWaiting()
-            .TakingIdempotencyKeys();
-        elections.MapPost("/{name}/renew", RenewAsync).WithName("renewLeadership").RenewingOrEndingLeases();
-        elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
-        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").RenewingOrEndingLeases();
-        elections.MapDelete("/{name}", DeposeAsync).WithName("deposeLeader").TakingIdempotencyKeys();
+        elections.MapPost("/{name}/campaign", CampaignAsync).WithName("campaign").WithCommandProblems().WithWaiting().WithIdempotencyKey();
+        elections.MapPost("/{name}/renew", RenewAsync).WithName("renewLeadership").AsRenewalOrRelease();
+        elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().WithIdempotencyKey();
+        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").AsRenewalOrRelease();
+        elections.MapDelete("/{name}", DeposeAsync).WithName("deposeLeader").WithIdempotencyKey();
         elections.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getElection").AllowStaleReads().WithWaiting();
         elections.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listElections").AllowStaleReads();
         elections.MapGet("/{name}/events", ListenAsync).WithName("listenToElection").WithProblems(ProblemKind.TooManyWaiters);
@@ -47,7 +42,7 @@ internal static class ElectionEndpoints
     /// then. Send `term` with your commands, so that their recipients can reject commands from an earlier leader.
     /// </remarks>
     private static async Task<Results<Ok<LeadershipReply>, NotElected, LeaseLost>> CampaignAsync(
-        Command<CampaignRequest> command,
+        ResourceRequest<CampaignRequest> request,
         ElectionRecipe elections,
         HttpContext context,
         CancellationToken cancellationToken
@@ -55,20 +50,20 @@ internal static class ElectionEndpoints
     {
         var options = new CampaignOptions
         {
-            Candidate = command.Body.Candidate,
+            Candidate = request.Body.Candidate,
             Principal = context.Principal,
-            Value = command.Body.Value.ToRecipe(),
-            LeaseId = command.Body.LeaseId,
-            Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-            Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
-            Key = command.Key,
+            Value = request.Body.Value.ToRecipe(),
+            LeaseId = request.Body.LeaseId,
+            Ttl = TimeSpan.FromMilliseconds(request.Body.TtlMs),
+            Wait = TimeSpan.FromMilliseconds(request.Body.WaitMs),
+            Key = request.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        CampaignResult result = await elections.CampaignAsync(command.Name, options, cancellationToken);
+        CampaignResult result = await elections.CampaignAsync(request.Name, options, cancellationToken);
         return result switch
         {
             CampaignResult.Elected(var leadership) => TypedResults.Ok(leadership.ToReply()),
-            CampaignResult.NotElected rejection => new NotElected(command.Name, rejection),
+            CampaignResult.NotElected rejection => new NotElected(request.Name, rejection),
             _ => new LeaseLost(),
         };
     }
@@ -79,13 +74,13 @@ internal static class ElectionEndpoints
     /// Fails with `lease-lost` if the lease has already ended.
     /// </remarks>
     private static async Task<Results<Ok<LeadershipReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command,
+        ResourceRequest<RenewRequest> request,
         ElectionRecipe elections,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
-        return OkOrLeaseLost(await elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken));
+        TimeSpan? ttl = Durations.FromMilliseconds(request.Body.TtlMs);
+        return OkOrLeaseLost(await elections.RenewAsync(request.Name, request.Body.LeaseId, ttl, cancellationToken));
     }
 
     /// <summary>Change the leader's value</summary>
@@ -93,19 +88,19 @@ internal static class ElectionEndpoints
     /// Publishes a new value without a new election. Only the current leader can do this. The request does not renew the lease.
     /// </remarks>
     private static async Task<Results<Ok<LeadershipReply>, LeaseLost>> ProclaimAsync(
-        Command<ProclaimRequest> command,
+        ResourceRequest<ProclaimRequest> request,
         ElectionRecipe elections,
         CancellationToken cancellationToken
     ) =>
         OkOrLeaseLost(
-            await elections.ProclaimAsync(command.Name, command.Body.LeaseId, command.Body.Value.ToRecipe(), command.Key, cancellationToken)
+            await elections.ProclaimAsync(request.Name, request.Body.LeaseId, request.Body.Value.ToRecipe(), request.Key, cancellationToken)
         );
 
     /// <summary>Resign leadership</summary>
     /// <remarks>Ends the leader's lease, and elects the first waiting candidate.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ReleaseRequest> command, ElectionRecipe elections)
+    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(ResourceRequest<ReleaseRequest> request, ElectionRecipe elections)
     {
-        bool hasResigned = await elections.ResignAsync(command.Name, command.Body.LeaseId);
+        bool hasResigned = await elections.ResignAsync(request.Name, request.Body.LeaseId);
         return hasResigned ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -117,7 +112,7 @@ internal static class ElectionEndpoints
     private static async Task<NoContent> DeposeAsync(
         NameInPath path,
         ReasonInQuery reason,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         ElectionRecipe elections,
         HttpContext context
     )

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Options;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Owns the instance's <see cref="Recipes.Coordination"/> and, unless the state is in ZooKeeper, the embedded store. As a background service
-/// it stops the application if the store was written by an incompatible version, or is replaced while the instance runs.
+/// Owns the instance's <see cref="Recipes.CoordinationInstance"/> and, unless the state is in ZooKeeper, the embedded store. As a
+/// background service it stops the application if the store was written by an incompatible version, or is replaced while the instance runs.
 /// </summary>
 internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
 {
@@ -48,11 +48,11 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
             };
         }
 
-        Coordination = new Coordination(options, clock, logs);
+        Coordination = new CoordinationInstance(options, clock, logs);
         _quotaSubscription = quotas.OnChange(changed => Coordination.ChangeQuotas(changed.ApplyTo(options)));
     }
 
-    internal Coordination Coordination { get; }
+    internal CoordinationInstance Coordination { get; }
 
     /// <summary>The reason why this service stopped the application; null if it did not.</summary>
     internal StartupException? Failure { get; private set; }

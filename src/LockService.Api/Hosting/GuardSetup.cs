@@ -29,12 +29,12 @@ internal static class GuardSetup
 
     internal static void AddGuards(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton(services => new UnreadResponses(
+        builder.Services.AddSingleton(services => new UnreadResponseLimiter(
             (long)services.GetOptions<GuardOptions>().MaxUnreadMegabytes << 20,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILogger<UnreadResponses>>()
+            services.GetRequiredService<ILogger<UnreadResponseLimiter>>()
         ));
-        builder.Services.AddSingleton<LongBodies>();
+        builder.Services.AddSingleton<LargeBodyLimiter>();
         builder.Services.AddSingleton(services => new AuditFile(
             services.GetOptions<GuardOptions>().AuditFile!,
             (long)services.GetOptions<GuardOptions>().AuditFileMegabytes << 20
@@ -54,7 +54,7 @@ internal static class GuardSetup
     /// <summary>
     /// Adds forwarded headers and CORS. They come first, so that all later middleware sees the client's real address and scheme.
     /// </summary>
-    internal static void UseCallers(this WebApplication app)
+    internal static void UseForwardedHeadersAndCors(this WebApplication app)
     {
         GuardOptions options = app.Services.GetOptions<GuardOptions>();
         if (options.Proxies.Length > 0)
@@ -68,7 +68,9 @@ internal static class GuardSetup
         }
     }
 
-    /// <summary>Puts the <see cref="LoadShedder"/> in front of each of the group's endpoints, except those that serve holders.</summary>
+    /// <summary>
+    /// Puts the <see cref="LoadSheddingFilter"/> in front of each of the group's endpoints, except those that serve holders.
+    /// </summary>
     internal static RouteGroupBuilder WithLoadShedding(this RouteGroupBuilder group)
     {
         // An endpoint's own metadata is added after its group's conventions, but before filter factories and final conventions run.
@@ -77,7 +79,7 @@ internal static class GuardSetup
             endpoint.FilterFactories.Add(
                 (context, next) =>
                 {
-                    var shedder = new Lazy<LoadShedder>(context.ApplicationServices.GetRequiredService<LoadShedder>);
+                    var shedder = new Lazy<LoadSheddingFilter>(context.ApplicationServices.GetRequiredService<LoadSheddingFilter>);
                     return IsNewWork(endpoint) ? call => shedder.Value.InvokeAsync(call, next) : next;
                 }
             )
@@ -91,10 +93,10 @@ internal static class GuardSetup
         });
         return group;
 
-        static bool IsNewWork(EndpointBuilder endpoint) => !endpoint.Metadata.OfType<ServesHolders>().Any();
+        static bool IsNewWork(EndpointBuilder endpoint) => !endpoint.Metadata.OfType<HolderPriorityMetadata>().Any();
     }
 
-    private static AuditTrail OpenTrail(IServiceProvider services)
+    private static BackgroundAuditWriter OpenTrail(IServiceProvider services)
     {
         TimeProvider clock = services.GetRequiredService<TimeProvider>();
         ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(AuditMiddleware.Category);
@@ -103,13 +105,13 @@ internal static class GuardSetup
             bool isText = !services.GetOptions<ServerOptions>().HasJsonLogs;
 
             // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
-            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock, log, isText);
+            return new BackgroundAuditWriter(Console.OpenStandardOutput().Write, Console.Out, clock, log, isText);
         }
 
         // The empty write makes the start fail if the file cannot be written.
         AuditFile file = services.GetRequiredService<AuditFile>();
         file.Write([]);
-        return new AuditTrail(file.Write, file, clock, log);
+        return new BackgroundAuditWriter(file.Write, file, clock, log);
     }
 
     /// <summary>

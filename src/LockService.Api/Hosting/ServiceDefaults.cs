@@ -65,9 +65,9 @@ internal static class ServiceDefaults
         // ServiceRunner logs the start-up messages.
         ["Logging:LogLevel:Microsoft.Hosting.Lifetime"] = "Warning",
         // The audit log already has one line for each failed authentication.
-        ["Logging:LogLevel:LockService.Api.Access.KeyAuthentication"] = "Warning",
-        ["Logging:LogLevel:LockService.Api.Access.TokenAuthentication"] = "Warning",
-        ["Logging:LogLevel:LockService.Api.Access.CertificateAuthentication"] = "Warning",
+        ["Logging:LogLevel:LockService.Api.Access.KeyAuthenticationHandler"] = "Warning",
+        ["Logging:LogLevel:LockService.Api.Access.TokenAuthenticationHandler"] = "Warning",
+        ["Logging:LogLevel:LockService.Api.Access.CertificateAuthenticationHandler"] = "Warning",
         // StartupException reports start-up failures, without a stack trace.
         ["Logging:LogLevel:Microsoft.Extensions.Hosting.Internal.Host"] = "None",
         // The session loss is logged once. The health check service would log an error for every failed probe.
@@ -118,7 +118,7 @@ internal static class ServiceDefaults
             console.UseUtcTimestamp = true;
             console.TimestampFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
         });
-        builder.Services.AddSingleton<ConsoleFormatter, LogLines>();
+        builder.Services.AddSingleton<ConsoleFormatter, TextLogFormatter>();
         if (JournalFormatter.ReceivesOutput)
         {
             builder.Logging.ClearProviders();
@@ -135,7 +135,7 @@ internal static class ServiceDefaults
                 {
                     // Not IOptions<ServerOptions>: logging starts before the settings are validated.
                     bool isJson = SettingsBinder.Bind(configuration, new ServerOptions()).HasJsonLogs;
-                    console.FormatterName = isJson ? ConsoleFormatterNames.Json : LogLines.FormatterName;
+                    console.FormatterName = isJson ? ConsoleFormatterNames.Json : TextLogFormatter.FormatterName;
 
                     // A log collector that stops reading must not block requests.
                     console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite;
@@ -164,8 +164,8 @@ internal static class ServiceDefaults
             services => services.GetRequiredService<CoordinationHost>().Coordination,
             PreviewRegistration.AddPreview
         );
-        builder.Services.AddSingleton(services => new LoadShedder(
-            services.GetRequiredService<Coordination>(),
+        builder.Services.AddSingleton(services => new LoadSheddingFilter(
+            services.GetRequiredService<CoordinationInstance>(),
             queueTime: TimeSpan.FromMilliseconds(services.GetOptions<StoreOptions>().StoreDeadlineMs) / 2
         ));
         builder.Services.AddHostedService(services => services.GetRequiredService<CoordinationHost>());
@@ -202,7 +202,7 @@ internal static class ServiceDefaults
         AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.AddHttps();
-        builder.Services.AddHostedService<ServerRejections>();
+        builder.Services.AddHostedService<KestrelProblemWriter>();
         if (ListenAddresses.Read(builder.Configuration).Length == 0)
         {
             builder.WebHost.UseUrls(ListenAddresses.Default);
@@ -219,7 +219,7 @@ internal static class ServiceDefaults
                         Bind(address, onlyLoopback: access.Value is { IsOn: false, Anonymous: false });
                 }
             );
-        builder.Services.AddSingleton<ConnectionAdmission>();
+        builder.Services.AddSingleton<ConnectionLimiter>();
         builder.Services.AddSingleton<SocketTransportFactory>();
         // Kestrel prefers the transport that was registered last.
         builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
@@ -229,21 +229,23 @@ internal static class ServiceDefaults
             services.ValidateSettings();
             return new PacedTransport(
                 services.GetRequiredService<SocketTransportFactory>(),
-                services.GetRequiredService<ConnectionAdmission>()
+                services.GetRequiredService<ConnectionLimiter>()
             );
         });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             // Kestrel's own connection limit would also reject health probes and renewals.
-            ConnectionAdmission admission = kestrel.ApplicationServices.GetRequiredService<ConnectionAdmission>();
-            admission.WarnIfLowered();
+            ConnectionLimiter limiter = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>();
+            limiter.WarnIfLowered();
             using var probe = new Socket(SocketType.Stream, ProtocolType.Tcp);
             var deadPeers = new DeadPeerDetection(probe, kestrel.ApplicationServices.GetRequiredService<ILogger<DeadPeerDetection>>());
-            var malformed = new MalformedHandshakes(kestrel.ApplicationServices.GetRequiredService<ILogger<MalformedHandshakes>>());
+            var malformed = new MalformedHandshakeMiddleware(
+                kestrel.ApplicationServices.GetRequiredService<ILogger<MalformedHandshakeMiddleware>>()
+            );
             kestrel.ConfigureEndpointDefaults(endpoint =>
             {
-                endpoint.Use(next => connection => admission.ServeAsync(connection, next));
+                endpoint.Use(next => connection => limiter.ServeAsync(connection, next));
                 deadPeers.Use(endpoint);
                 endpoint.Use(next => connection => malformed.ServeAsync(connection, next));
                 endpoint.LimitHandshakes();
@@ -256,13 +258,13 @@ internal static class ServiceDefaults
             limits.Http2.InitialConnectionWindowSize = 2 * MaxReadAheadBytes;
             limits.Http2.InitialStreamWindowSize = 2 * MaxReadAheadBytes;
             limits.RequestHeadersTimeout = TimeSpan.FromSeconds(30);
-            limits.KeepAliveTimeout = ConnectionAdmission.IdleTime;
+            limits.KeepAliveTimeout = ConnectionLimiter.IdleTime;
             // HTTP/2 gateways close idle connections, and TCP keep-alive does not count as activity for them.
             limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
             limits.MinRequestBodyDataRate = new MinDataRate(bytesPerSecond: 240, gracePeriod: TimeSpan.FromSeconds(5));
             // This covers small responses. Large responses have their own deadline.
             limits.MinResponseDataRate = new MinDataRate(
-                UnreadResponses.LongBytes / UnreadResponses.ReadingTime.TotalSeconds,
+                UnreadResponseLimiter.LongBytes / UnreadResponseLimiter.ReadingTime.TotalSeconds,
                 gracePeriod: TimeSpan.FromSeconds(5)
             );
         });

@@ -24,8 +24,8 @@ internal static class LeaseEndpoints
             .WithMetadata(LeaseExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);
-        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").RenewingOrEndingLeases();
-        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").RenewingOrEndingLeases();
+        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").AsRenewalOrRelease();
+        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").AsRenewalOrRelease();
         leases.MapGet("/revoked", ListenToRevokedAsync).WithName("listenToRevokedLeases").WithProblems(ProblemKind.TooManyWaiters);
         leases.MapMethods($"/{{{LeaseIdInPath.Parameter}}}", Methods.GetAndHead, GetAsync).WithName("getLease").AllowStaleReads();
         leases
@@ -41,13 +41,13 @@ internal static class LeaseEndpoints
     /// request is not atomic: 503 means that no lease was renewed, and 504 that some may have been. It is safe to retry.
     /// </remarks>
     private static async Task<Ok<RenewLeasesReply>> RenewAsync(
-        NamelessCommand<RenewLeasesRequest> command,
-        ManyLeases manyLeases,
+        BodyOnlyRequest<RenewLeasesRequest> request,
+        BulkLeaseRecipe bulkLeases,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
-        RenewedLeases leases = await manyLeases.RenewAsync(command.Body.LeaseIds, ttl, cancellationToken);
+        TimeSpan? ttl = Durations.FromMilliseconds(request.Body.TtlMs);
+        RenewedLeases leases = await bulkLeases.RenewAsync(request.Body.LeaseIds, ttl, cancellationToken);
         return TypedResults.Ok(leases.ToReply());
     }
 
@@ -57,9 +57,12 @@ internal static class LeaseEndpoints
     /// not atomic: 503 means that no lease was released, and 504 that some may have been. It is safe to retry; leases that the first
     /// attempt released are then listed in `lost`.
     /// </remarks>
-    private static async Task<Ok<ReleaseLeasesReply>> ReleaseAsync(NamelessCommand<ReleaseLeasesRequest> command, ManyLeases manyLeases)
+    private static async Task<Ok<ReleaseLeasesReply>> ReleaseAsync(
+        BodyOnlyRequest<ReleaseLeasesRequest> request,
+        BulkLeaseRecipe bulkLeases
+    )
     {
-        ReleasedLeases leases = await manyLeases.ReleaseAsync(command.Body.LeaseIds);
+        ReleasedLeases leases = await bulkLeases.ReleaseAsync(request.Body.LeaseIds);
         return TypedResults.Ok(new ReleaseLeasesReply(leases.Released, leases.Lost));
     }
 
@@ -72,14 +75,14 @@ internal static class LeaseEndpoints
     /// </remarks>
     private static async Task<EventStream> ListenToRevokedAsync(
         LastEventId last,
-        ManyLeases manyLeases,
+        BulkLeaseRecipe bulkLeases,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
         // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
-        AccessCheck.RequireSomeReadable(context, LeasedResource.RevocableKinds);
-        Subscription<RevokedLease> events = await manyLeases.ListenToRevokedAsync(last.Value, cancellationToken);
+        RequestAuthorizer.RequireSomeReadable(context, LeasedResource.RevocableKinds);
+        Subscription<RevokedLease> events = await bulkLeases.ListenToRevokedAsync(last.Value, cancellationToken);
         return EventStream.Of(events, LeaseTranslation.ToSent);
     }
 

@@ -27,8 +27,8 @@ internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParamet
         errors.Validate(parameter, leaseId, StringFormats.LeaseId);
         errors.ThrowIfAny();
         var resources = new RequestedResources { Leases = { new NamedLease(parameter, leaseId) } };
-        AccessCheck.Require(context, resources);
-        IdMixUps.Reject(context, resources.Leases);
+        RequestAuthorizer.Require(context, resources);
+        LeaseIdValidator.ThrowIfInvalid(context, resources.Leases);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)

@@ -28,12 +28,12 @@ internal static class LockEndpoints
             .WithStoreProblems()
             .WithPermission("locks");
         locks.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listLocks").AllowStaleReads();
-        locks.MapPost("/{name}/acquire", AcquireAsync).WithName("acquireLock").WithCommandProblems().WithWaiting().TakingIdempotencyKeys();
-        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").RenewingOrEndingLeases();
-        locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").RenewingOrEndingLeases();
+        locks.MapPost("/{name}/acquire", AcquireAsync).WithName("acquireLock").WithCommandProblems().WithWaiting().WithIdempotencyKey();
+        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").AsRenewalOrRelease();
+        locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").AsRenewalOrRelease();
         locks.MapPost("/{name}/verify", VerifyAsync).WithName("verifyLock").WithPermission("locks", Verb.Read).WithCommandProblems();
         locks.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getLock").AllowStaleReads();
-        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").TakingIdempotencyKeys();
+        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").WithIdempotencyKey();
         locks.MapGet("/{name}/events", ListenAsync).WithName("listenToLock").WithProblems(ProblemKind.TooManyWaiters);
         routes
             .MapGroup("/v1/waits")
@@ -69,9 +69,9 @@ internal static class LockEndpoints
     /// </remarks>
     private static async Task<Ok<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {
-        WaitGraph graph = await locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellationToken);
+        WaitGraph graph = await locks.GetWaitsAsync(RequestAuthorizer.Readable(context, "locks"), cancellationToken);
         IEnumerable<BlockingHolder> blocking = (await locks.GetBlockingAsync(cancellationToken)).Where(holder =>
-            holder.Blocking > Durations.ShortestStall && AccessCheck.Readable(context, holder.Kind)(holder.Name)
+            holder.Blocking > Durations.ShortestStall && RequestAuthorizer.Readable(context, holder.Kind)(holder.Name)
         );
         return TypedResults.Ok(graph.ToReply(blocking));
     }
@@ -85,13 +85,13 @@ internal static class LockEndpoints
     /// get the same lease. For a long wait, use a client timeout of about 10 s and retry with the key, which keeps your queue position.
     /// </remarks>
     private static async Task<Results<Ok<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
-        Command<AcquireRequest> command,
+        ResourceRequest<AcquireRequest> request,
         LockRecipe locks,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        AcquireResult result = await locks.AcquireAsync(command.Name, ToOptions(command, context), cancellationToken);
+        AcquireResult result = await locks.AcquireAsync(request.Name, ToOptions(request, context), cancellationToken);
         return result switch
         {
             AcquireResult.Granted(var grant) => TypedResults.Ok(grant.ToReply()),
@@ -108,13 +108,13 @@ internal static class LockEndpoints
     /// If the lease has a `maxHoldMs`, renewals do not extend it beyond that time. Fails with `lease-lost` if the lease has already ended.
     /// </remarks>
     private static async Task<Results<Ok<LeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command,
+        ResourceRequest<RenewRequest> request,
         LockRecipe locks,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
-        LeaseGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
+        TimeSpan? ttl = Durations.FromMilliseconds(request.Body.TtlMs);
+        LeaseGrant? grant = await locks.RenewAsync(request.Name, request.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
@@ -123,9 +123,9 @@ internal static class LockEndpoints
     /// Ends the lease, and the next waiter gets the lock immediately. Fails with `lease-lost` if the lease has already ended, also for the
     /// retry of a release that was applied.
     /// </remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, LockRecipe locks)
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(ResourceRequest<ReleaseRequest> request, LockRecipe locks)
     {
-        bool wasReleased = await locks.ReleaseAsync(command.Name, command.Body.LeaseId);
+        bool wasReleased = await locks.ReleaseAsync(request.Name, request.Body.LeaseId);
         return wasReleased ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -136,19 +136,19 @@ internal static class LockEndpoints
     /// the lock together have the same token, which is valid while any of them holds the lock; verify the lease id to tell them apart.
     /// </remarks>
     private static async Task<Ok<VerifyReply>> VerifyAsync(
-        Command<VerifyRequest> command,
+        ResourceRequest<VerifyRequest> request,
         LockRecipe locks,
         CancellationToken cancellationToken
     )
     {
         bool valid;
-        if (command.Body.LeaseId is { } leaseId)
+        if (request.Body.LeaseId is { } leaseId)
         {
-            valid = await locks.VerifyAsync(command.Name, leaseId, cancellationToken);
+            valid = await locks.VerifyAsync(request.Name, leaseId, cancellationToken);
         }
         else
         {
-            valid = await locks.VerifyAsync(command.Name, command.Body.FencingToken!.Value, cancellationToken);
+            valid = await locks.VerifyAsync(request.Name, request.Body.FencingToken!.Value, cancellationToken);
         }
 
         return TypedResults.Ok(new VerifyReply(valid));
@@ -173,7 +173,7 @@ internal static class LockEndpoints
     private static async Task<NoContent> ForceReleaseAsync(
         NameInPath path,
         ReasonInQuery reason,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         LockRecipe locks,
         HttpContext context
     )
@@ -200,19 +200,19 @@ internal static class LockEndpoints
         return EventStream.Of(events, LockEventStream.ToSent);
     }
 
-    private static AcquireOptions ToOptions(Command<AcquireRequest> command, HttpContext context) =>
+    private static AcquireOptions ToOptions(ResourceRequest<AcquireRequest> request, HttpContext context) =>
         new()
         {
-            Mode = command.Body.Mode.ToRecipe(),
-            Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-            MaxHold = Durations.FromMilliseconds(command.Body.MaxHoldMs),
-            LeaseId = command.Body.LeaseId,
-            Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
-            LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
-            Owner = command.Body.Owner ?? CallerAddress.Of(context),
+            Mode = request.Body.Mode.ToRecipe(),
+            Ttl = TimeSpan.FromMilliseconds(request.Body.TtlMs),
+            MaxHold = Durations.FromMilliseconds(request.Body.MaxHoldMs),
+            LeaseId = request.Body.LeaseId,
+            Wait = TimeSpan.FromMilliseconds(request.Body.WaitMs),
+            LockDelay = TimeSpan.FromMilliseconds(request.Body.LockDelayMs),
+            Owner = request.Body.Owner ?? CallerAddress.Of(context),
             Principal = context.Principal,
-            Metadata = command.Body.Metadata,
-            Key = command.Key,
+            Metadata = request.Body.Metadata,
+            Key = request.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
 

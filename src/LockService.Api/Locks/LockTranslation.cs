@@ -74,7 +74,7 @@ internal static class LockTranslation
     internal static LockEventReply ToReply(this LeaseEvent change) =>
         new(change.Name, change.Owner, change.Mode?.ToReply(), change.FencingToken, change.Remaining?.ToMilliseconds());
 
-    internal static HolderReply ToReply(this LeaseHolder holder) =>
+    internal static HolderReply ToReply(this HolderSummary holder) =>
         new(
             holder.Owner,
             holder.Mode.ToReply(),
@@ -84,6 +84,6 @@ internal static class LockTranslation
             holder.Metadata
         );
 
-    private static WaiterReply ToReply(LeaseWaiter waiter) =>
+    private static WaiterReply ToReply(WaiterSummary waiter) =>
         new(waiter.Position, waiter.Owner, waiter.Mode.ToReply(), waiter.Waiting.ToMilliseconds());
 }

@@ -49,8 +49,8 @@ internal static partial class ContractDocumentSetup
     ];
 
     /// <summary>
-    /// Registers the generator of <c>openapi.yaml</c>. Only the test that writes that file calls this, so the native executable, in which the
-    /// generator could not run, does not contain it.
+    /// Registers the generator of <c>openapi.yaml</c>. Only the test that writes that file calls this, so the native executable, in which
+    /// the generator could not run, does not contain it.
     /// </summary>
     [RequiresUnreferencedCode("Swashbuckle reads the request and response types by reflection.")]
     internal static void AddContractGenerator(this IServiceCollection services)
@@ -93,7 +93,7 @@ internal static partial class ContractDocumentSetup
             swagger.UseAllOfForInheritance();
             swagger.SelectSubTypesUsing(type => type.Assembly.GetExportedTypes().Where(other => other.BaseType == type));
             swagger.MapType<JsonText>(() => new OpenApiSchema());
-            swagger.MapType<AnyBody>(() => AnyBodyMetadata.Schema);
+            swagger.MapType<RawBodyRequest>(() => RawBodyMetadata.Schema);
             swagger.OperationFilter<OperationDetailsFilter>();
             swagger.DocumentFilter<SharedParametersFilter>();
             swagger.SchemaFilter<SchemaDetailsFilter>();
@@ -128,7 +128,7 @@ internal static partial class ContractDocumentSetup
                 page.UseRequestInterceptor("(request) => { return leaseIds.insert(sampleEvents(request)); }");
                 page.UseResponseInterceptor("(response) => { return leaseIds.remember(response); }");
             })
-            .WithPermission(RouteAccess.Service, area: PublicArea.Document);
+            .WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Document);
 
     private static string SortKeyOf(string? path)
     {

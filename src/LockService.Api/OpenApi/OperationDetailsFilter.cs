@@ -26,7 +26,7 @@ internal sealed class OperationDetailsFilter : IOperationFilter
 
     private static void AddBody(OpenApiOperation operation, OperationFilterContext context)
     {
-        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<AnyBodyMetadata>().Any())
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RawBodyMetadata>().Any())
         {
             operation.RequestBody = new OpenApiRequestBody
             {
@@ -35,21 +35,21 @@ internal sealed class OperationDetailsFilter : IOperationFilter
                 Content = new Dictionary<string, OpenApiMediaType>
                 {
                     [Json] = new() { Schema = new OpenApiSchema() },
-                    [AnyBodyMetadata.ContentType] = new() { Schema = AnyBodyMetadata.Schema },
+                    [RawBodyMetadata.ContentType] = new() { Schema = RawBodyMetadata.Schema },
                 },
             };
             return;
         }
 
-        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<CommandMetadata>().LastOrDefault() is not { } command)
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<JsonBodyMetadata>().LastOrDefault() is not { } jsonBody)
         {
             return;
         }
 
-        var content = new OpenApiMediaType { Schema = context.SchemaGenerator.GenerateSchema(command.Body, context.SchemaRepository) };
+        var content = new OpenApiMediaType { Schema = context.SchemaGenerator.GenerateSchema(jsonBody.Body, context.SchemaRepository) };
         operation.RequestBody = new OpenApiRequestBody
         {
-            Required = !command.IsOptional(),
+            Required = !jsonBody.IsOptional(),
             Content = new Dictionary<string, OpenApiMediaType> { [Json] = content },
         };
     }
@@ -67,7 +67,7 @@ internal sealed class OperationDetailsFilter : IOperationFilter
             {
                 content.Example = JsonNode.Parse(examples.Replies[operation.OperationId!]);
             }
-            else if (response.Content?.TryGetValue(AnyBodyMetadata.Unknown, out OpenApiMediaType? bytes) == true)
+            else if (response.Content?.TryGetValue(RawBodyMetadata.Unknown, out OpenApiMediaType? bytes) == true)
             {
                 bytes.Example = examples.Replies[operation.OperationId!];
             }
@@ -108,7 +108,7 @@ internal sealed class OperationDetailsFilter : IOperationFilter
         OpenApiTag tag = context.Document.Tags!.First(tag => tag.Name == operation.Tags!.First().Name);
         TagDescription? description = context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<TagDescription>().LastOrDefault();
         tag.Description ??= description?.Text;
-        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeature>().Any())
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeatureMetadata>().Any())
         {
             operation.Extensions ??= new Dictionary<string, IOpenApiExtension>();
             operation.Extensions["x-stability"] = new JsonNodeExtension(JsonValue.Create("preview"));

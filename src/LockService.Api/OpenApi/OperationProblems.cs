@@ -46,7 +46,7 @@ internal static class OperationProblems
     /// <summary>The errors that middleware can return for an operation, regardless of its handler.</summary>
     private static IEnumerable<ProblemKind> ProblemsOfAll(OperationFilterContext context)
     {
-        PublicArea? area = context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RouteAccess>().Last().Area;
+        PublicEndpointGroup? area = context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RouteAccess>().Last().Area;
         yield return ProblemKind.InvalidRequest;
         yield return ProblemKind.ForbiddenHost;
         if (ApiPaths.Matches($"/{context.ApiDescription.RelativePath}"))
@@ -61,12 +61,12 @@ internal static class OperationProblems
             yield return ProblemKind.AuthenticationUnavailable;
         }
 
-        if (area is not PublicArea.Probes)
+        if (area is not PublicEndpointGroup.Probes)
         {
             yield return ProblemKind.QuotaExceeded;
         }
 
-        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeature>().Any())
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeatureMetadata>().Any())
         {
             yield return ProblemKind.FeatureDisabled;
         }

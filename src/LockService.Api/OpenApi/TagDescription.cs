@@ -17,5 +17,5 @@ internal static class TagDescriptionExtensions
     internal static RouteGroupBuilder WithPreviewTag(this RouteGroupBuilder group, PreviewFeatures feature, string name, string text) =>
         group
             .WithTags(name)
-            .WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), new RequiredFeature(feature));
+            .WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), new RequiredFeatureMetadata(feature));
 }

@@ -28,7 +28,7 @@ internal sealed class KeyRing
     private IEnumerable<Credential> All => _keys.Values.Concat(_certificates.Values);
 
     /// <exception cref="FormatException">The file is invalid.</exception>
-    internal static KeyRing Read(byte[] file, KeyRing? before, TimeProvider clock)
+    internal static KeyRing LoadAndRevokeRemoved(byte[] file, KeyRing? before, TimeProvider clock)
     {
         var ring = new KeyRing();
         foreach (Principal principal in PrincipalFile.Parse(file).Principals)
@@ -86,7 +86,9 @@ internal sealed class KeyRing
         return found.HasExpired ? null : found;
     }
 
-    /// <summary>Says why <see cref="FindKey"/> found nothing. An unknown id is not quoted, because it could be part of another secret.</summary>
+    /// <summary>
+    /// Says why <see cref="FindKey"/> found nothing. An unknown id is not quoted, because it could be part of another secret.
+    /// </summary>
     internal string DescribeRejection(ReadOnlySpan<char> key)
     {
         if (!ApiKey.TrySplit(key, out ReadOnlySpan<char> id, out ReadOnlySpan<char> secret))

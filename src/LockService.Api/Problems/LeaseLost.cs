@@ -10,7 +10,9 @@ internal sealed class LeaseLost(IReadOnlyList<string>? lost = null)
     : ProblemResult(ProblemKind.LeaseLost, lost is null ? ProblemKind.LeaseLost.Example : MessageDetail, new Problem { Lost = lost }),
         IEndpointMetadataProvider
 {
-    /// <summary>A message's lease id does not name its queue, so <see cref="Requests.IdMixUps"/> cannot recognize this mix-up.</summary>
+    /// <summary>
+    /// A message's lease id does not name its queue, so <see cref="Requests.LeaseIdValidator"/> cannot recognize this mix-up.
+    /// </summary>
     private const string MessageDetail = "The message's lease has ended, never existed, or belongs to another queue.";
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>

@@ -8,7 +8,7 @@ namespace LockService.Api.Problems;
 internal sealed record ProblemMetadata(ProblemKind Kind, Type? Exception = null);
 
 /// <summary>Marks an endpoint whose requests can stay open for a long time, because they wait or stream events.</summary>
-internal sealed record MayWait;
+internal sealed record LongRunningMetadata;
 
 /// <summary>
 /// Declares the errors that arise outside the handlers: in parameter binding, and from exceptions that the problem mapper translates.
@@ -38,12 +38,14 @@ internal static class ProblemMetadataExtensions
     internal static RouteHandlerBuilder WithCommandProblems(this RouteHandlerBuilder endpoint) =>
         endpoint.WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
 
-    /// <summary>Declares errors. An endpoint that can return too-many-waiters is also marked with <see cref="MayWait"/>.</summary>
+    /// <summary>
+    /// Declares errors. An endpoint that can return too-many-waiters is also marked with <see cref="LongRunningMetadata"/>.
+    /// </summary>
     internal static TBuilder WithProblems<TBuilder>(this TBuilder builder, params ProblemKind[] kinds)
         where TBuilder : IEndpointConventionBuilder =>
         builder.WithMetadata([
             .. kinds.Select(kind => new ProblemMetadata(kind)),
-            .. kinds.Where(kind => kind == ProblemKind.TooManyWaiters).Select(_ => new MayWait()),
+            .. kinds.Where(kind => kind == ProblemKind.TooManyWaiters).Select(_ => new LongRunningMetadata()),
         ]);
 
     /// <summary>

@@ -19,23 +19,23 @@ internal static class MessageEndpoints
         const string message = $"/{{name}}/messages/{{{MessageInPath.Parameter}}}";
         queues.MapMethods("/{name}/messages", Methods.GetAndHead, ListAsync).WithName("listMessages").AllowStaleReads();
         queues.MapMethods(message, Methods.GetAndHead, GetAsync).WithName("getMessage").AllowStaleReads();
-        queues.MapPatch(message, ChangeAsync).WithName("changeMessage").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        queues.MapDelete(message, RemoveAsync).WithName("removeMessage").TakingIdempotencyKeys().TakingReasons();
+        queues.MapPatch(message, ChangeAsync).WithName("changeMessage").WithCommandProblems().WithIdempotencyKey().WithReasonParameter();
+        queues.MapDelete(message, RemoveAsync).WithName("removeMessage").WithIdempotencyKey().WithReasonParameter();
         queues
             .MapPost("/{name}/redrive", RedriveAsync)
             .WithName("redriveMessages")
             .WithHeartbeats()
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
         queues
             .MapPost("/{name}/purge", PurgeAsync)
             .WithName("purgeMessages")
             .WithHeartbeats()
             .WithPermission("queues", Verb.Admin)
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
     }
 
     /// <summary>List messages</summary>
@@ -50,7 +50,7 @@ internal static class MessageEndpoints
         CancellationToken cancellationToken
     )
     {
-        Page<SeenMessage>? page = await queues.Messages.ListAsync(path.Name, query.State, query.After, query.Limit, cancellationToken);
+        Page<ListedMessage>? page = await queues.Messages.ListAsync(path.Name, query.State, query.After, query.Limit, cancellationToken);
         return page is null
             ? QueueProblems.NotFound(path.Name)
             : TypedResults.Ok(new QueueMessagesReply([.. page.Items.Select(message => message.ToReply())], page.Next));
@@ -68,7 +68,7 @@ internal static class MessageEndpoints
         CancellationToken cancellationToken
     )
     {
-        SeenMessage? found = await queues.Messages.FindAsync(path.Name, message.MessageId, cancellationToken);
+        ListedMessage? found = await queues.Messages.FindAsync(path.Name, message.MessageId, cancellationToken);
         return found is null ? new MessageNotFound(path.Name) : TypedResults.Ok(found.ToReply());
     }
 
@@ -79,33 +79,33 @@ internal static class MessageEndpoints
     /// `message-leased` while a consumer holds the message.
     /// </remarks>
     private static async Task<Results<Ok<QueueMessageReply>, NoContent, MessageNotFound, MessageLeased>> ChangeAsync(
-        Command<ChangeMessageRequest> command,
+        ResourceRequest<ChangeMessageRequest> request,
         MessageInPath message,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? delay = Durations.FromMilliseconds(command.Body.DelayMs);
-        QueueMessages messages = queues.Messages;
-        (MessageChange change, string id) = await messages.ChangeAsync(
-            command.Name,
+        TimeSpan? delay = Durations.FromMilliseconds(request.Body.DelayMs);
+        MessageAdminRecipe messages = queues.Messages;
+        (MessageChangeResult change, string id) = await messages.ChangeAsync(
+            request.Name,
             message.MessageId,
             delay,
-            (int?)command.Body.Priority,
-            command.Key,
+            (int?)request.Body.Priority,
+            request.Key,
             cancellationToken
         );
-        if (change == MessageChange.NotFound)
+        if (change == MessageChangeResult.NotFound)
         {
-            return new MessageNotFound(command.Name);
+            return new MessageNotFound(request.Name);
         }
 
-        if (change == MessageChange.Leased)
+        if (change == MessageChangeResult.Leased)
         {
             return new MessageLeased();
         }
 
-        SeenMessage? changed = await messages.FindAsync(command.Name, id, cancellationToken);
+        ListedMessage? changed = await messages.FindAsync(request.Name, id, cancellationToken);
         return changed is null ? TypedResults.NoContent() : TypedResults.Ok(changed.ToReply());
     }
 
@@ -117,12 +117,12 @@ internal static class MessageEndpoints
         NameInPath path,
         MessageInPath message,
         ForceInQuery force,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        MessageChange change = await queues.Messages.RemoveAsync(
+        MessageChangeResult change = await queues.Messages.RemoveAsync(
             path.Name,
             message.MessageId,
             force.IsForced,
@@ -131,8 +131,8 @@ internal static class MessageEndpoints
         );
         return change switch
         {
-            MessageChange.NotFound => new MessageNotFound(path.Name),
-            MessageChange.Leased => new MessageLeased(),
+            MessageChangeResult.NotFound => new MessageNotFound(path.Name),
+            MessageChangeResult.Leased => new MessageLeased(),
             _ => TypedResults.NoContent(),
         };
     }
@@ -143,13 +143,13 @@ internal static class MessageEndpoints
     /// reset. After a `504`, some may have been requeued, and a retry requeues the rest.
     /// </remarks>
     private static async Task<Results<Ok<RedriveReply>, ResourceNotFound>> RedriveAsync(
-        Command<RedriveRequest> command,
+        ResourceRequest<RedriveRequest> request,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        long? redriven = await queues.Messages.RedriveAsync(command.Name, command.Body.MessageIds, command.Key, cancellationToken);
-        return redriven is { } count ? TypedResults.Ok(new RedriveReply(count)) : QueueProblems.NotFound(command.Name);
+        long? redriven = await queues.Messages.RedriveAsync(request.Name, request.Body.MessageIds, request.Key, cancellationToken);
+        return redriven is { } count ? TypedResults.Ok(new RedriveReply(count)) : QueueProblems.NotFound(request.Name);
     }
 
     /// <summary>Purge messages</summary>
@@ -158,19 +158,19 @@ internal static class MessageEndpoints
     /// messages, the queue and its settings are kept.
     /// </remarks>
     private static async Task<Results<Ok<PurgeReply>, ResourceNotFound>> PurgeAsync(
-        Command<PurgeRequest> command,
+        ResourceRequest<PurgeRequest> request,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        MessageState? state = command.Body.State switch
+        MessageState? state = request.Body.State switch
         {
             PurgedState.Ready => MessageState.Ready,
             PurgedState.Delayed => MessageState.Delayed,
             PurgedState.Dead => MessageState.Dead,
             _ => null,
         };
-        long? purged = await queues.Messages.PurgeAsync(command.Name, state, command.Key, cancellationToken);
-        return purged is { } count ? TypedResults.Ok(new PurgeReply(count)) : QueueProblems.NotFound(command.Name);
+        long? purged = await queues.Messages.PurgeAsync(request.Name, state, request.Key, cancellationToken);
+        return purged is { } count ? TypedResults.Ok(new PurgeReply(count)) : QueueProblems.NotFound(request.Name);
     }
 }

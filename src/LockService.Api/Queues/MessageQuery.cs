@@ -29,7 +29,7 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
         var errors = new RequestErrors();
         var found = new MessageQuery(ReadState(query, errors), PageQuery.ReadLimit(context, errors), ReadAfter(query, errors));
         errors.ThrowIfAny();
-        await context.RequestServices.GetRequiredService<UnreadResponses>().AcquireSlotAsync(context);
+        await context.RequestServices.GetRequiredService<UnreadResponseLimiter>().AcquireSlotAsync(context);
         return found;
     }
 

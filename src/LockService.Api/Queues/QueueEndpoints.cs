@@ -29,36 +29,36 @@ internal static class QueueEndpoints
             .WithPermission("queues");
         queues.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listQueues").AllowStaleReads();
         queues.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getQueue").AllowStaleReads();
-        queues.MapPut("/{name}", SetAsync).WithName("setQueue").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        queues.MapDelete("/{name}", RemoveAsync).WithName("removeQueue").WithHeartbeats().TakingIdempotencyKeys().TakingReasons();
+        queues.MapPut("/{name}", SetAsync).WithName("setQueue").WithCommandProblems().WithIdempotencyKey().WithReasonParameter();
+        queues.MapDelete("/{name}", RemoveAsync).WithName("removeQueue").WithHeartbeats().WithIdempotencyKey().WithReasonParameter();
         queues
             .MapPost("/{name}/enqueue", EnqueueAsync)
             .WithName("enqueueMessages")
             .WithCommandProblems()
             .WithProblem<QueueFullException>(QueueProblems.Full)
-            .TakingIdempotencyKeys();
+            .WithIdempotencyKey();
         queues
             .MapPost("/{name}/dequeue", DequeueAsync)
             .WithName("dequeueMessages")
             .WithMetadata(new LargeResponseMetadata())
             .WithCommandProblems()
             .WithWaiting()
-            .TakingIdempotencyKeys();
-        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").RenewingOrEndingLeases();
-        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").RenewingOrEndingLeases();
-        queues.MapPost("/{name}/extend", ExtendAsync).WithName("extendMessages").RenewingOrEndingLeases();
+            .WithIdempotencyKey();
+        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").AsRenewalOrRelease();
+        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").AsRenewalOrRelease();
+        queues.MapPost("/{name}/extend", ExtendAsync).WithName("extendMessages").AsRenewalOrRelease();
         queues
             .MapPost("/{name}/pause", PauseAsync)
             .WithName("pauseQueue")
             .WithPermission("queues", Verb.Admin)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
         queues
             .MapPost("/{name}/resume", ResumeAsync)
             .WithName("resumeQueue")
             .WithPermission("queues", Verb.Admin)
-            .TakingIdempotencyKeys()
-            .TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
         queues.MapGet("/{name}/events", ListenAsync).WithName("listenToQueue").WithProblems(ProblemKind.TooManyWaiters);
         queues.MapMessages();
     }
@@ -85,7 +85,7 @@ internal static class QueueEndpoints
     /// The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match`
     /// returns 304 even if the message counts have changed.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<QueueReply>>, NotModified, ResourceNotFound>> GetAsync(
+    private static async Task<Results<ETagResult<Ok<QueueReply>>, NotModified, ResourceNotFound>> GetAsync(
         NameInPath path,
         IfNoneMatchHeader known,
         QueueRecipe queues,
@@ -107,21 +107,21 @@ internal static class QueueEndpoints
     /// also apply to messages that are already in the queue. Send the queue's `ETag` in `If-Match` to make the update conditional.
     /// `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<QueueReply>>, PreconditionFailed>> SetAsync(
-        Command<SetQueueRequest> command,
+    private static async Task<Results<ETagResult<Ok<QueueReply>>, PreconditionFailed>> SetAsync(
+        ResourceRequest<SetQueueRequest> request,
         Preconditions conditions,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
         QueueState? queue = await queues.SetAsync(
-            command.Name,
-            command.Body.ToRecipe(),
+            request.Name,
+            request.Body.ToRecipe(),
             conditions.ToCondition(),
-            command.Key,
+            request.Key,
             cancellationToken
         );
-        return queue is null ? new PreconditionFailed("queue", command.Name) : Tagged(queue);
+        return queue is null ? new PreconditionFailed("queue", request.Name) : Tagged(queue);
     }
 
     /// <summary>Delete a queue</summary>
@@ -132,7 +132,7 @@ internal static class QueueEndpoints
     private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
@@ -153,7 +153,7 @@ internal static class QueueEndpoints
     /// </remarks>
     private static async Task<Results<Ok<QueueReply>, ResourceNotFound>> PauseAsync(
         NameInPath path,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
@@ -166,7 +166,7 @@ internal static class QueueEndpoints
     /// <remarks>Resumes delivery from a paused queue. Waiting consumers receive messages immediately.</remarks>
     private static async Task<Results<Ok<QueueReply>, ResourceNotFound>> ResumeAsync(
         NameInPath path,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
@@ -182,16 +182,16 @@ internal static class QueueEndpoints
     /// delivery.
     /// </remarks>
     private static async Task<Created<EnqueueReply>> EnqueueAsync(
-        Command<EnqueueRequest> command,
+        ResourceRequest<EnqueueRequest> request,
         QueueRecipe queues,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        EnqueueRequest request = command.Body;
-        Recipes.Queues.NewMessage[] messages = request.ToRecipe(QueueTranslation.TraceparentOf(context));
-        IReadOnlyList<EnqueueResult> results = await queues.EnqueueAsync(command.Name, messages, command.Key, cancellationToken);
-        return TypedResults.Created((string?)null, request.ToReply(results));
+        EnqueueRequest body = request.Body;
+        Recipes.Queues.NewMessage[] messages = body.ToRecipe(QueueTranslation.TraceparentOf(context));
+        IReadOnlyList<EnqueueResult> results = await queues.EnqueueAsync(request.Name, messages, request.Key, cancellationToken);
+        return TypedResults.Created((string?)null, body.ToReply(results));
     }
 
     /// <summary>Dequeue messages</summary>
@@ -203,25 +203,25 @@ internal static class QueueEndpoints
     /// because it may have crashed its consumers.
     /// </remarks>
     private static async Task<Ok<DequeueReply>> DequeueAsync(
-        Command<DequeueRequest> command,
+        ResourceRequest<DequeueRequest> request,
         QueueRecipe queues,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        DequeueRequest request = command.Body;
+        DequeueRequest body = request.Body;
         IReadOnlyList<LeasedMessage> messages = await queues.DequeueAsync(
-            command.Name,
-            (int)request.Max,
-            TimeSpan.FromMilliseconds(request.WaitMs),
-            TimeSpan.FromMilliseconds(request.LeaseMs),
-            command.Key,
+            request.Name,
+            (int)body.Max,
+            TimeSpan.FromMilliseconds(body.WaitMs),
+            TimeSpan.FromMilliseconds(body.LeaseMs),
+            request.Key,
             cancellationToken,
             context.Features.Get<CallerLiveness>(),
-            request.Owner ?? CallerAddress.Of(context)
+            body.Owner ?? CallerAddress.Of(context)
         );
         return TypedResults.Ok(
-            new DequeueReply([.. messages.Select(message => message.ToReply())], messages.Count > 0 ? null : queues.IsPaused(command.Name))
+            new DequeueReply([.. messages.Select(message => message.ToReply())], messages.Count > 0 ? null : queues.IsPaused(request.Name))
         );
     }
 
@@ -232,13 +232,13 @@ internal static class QueueEndpoints
     /// reports its leases as lost.
     /// </remarks>
     private static async Task<Results<Ok<AckReply>, LeaseLost>> AckAsync(
-        Command<AckRequest> command,
+        ResourceRequest<AckRequest> request,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        IReadOnlyList<string> lost = await queues.AckAsync(command.Name, leases, cancellationToken);
+        string[] leases = [.. request.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
+        IReadOnlyList<string> lost = await queues.AckAsync(request.Name, leases, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new AckReply(leases.Length - lost.Count, lost));
@@ -251,20 +251,20 @@ internal static class QueueEndpoints
     /// `rejected` for messages that can never succeed. Ended leases are reported in the same way as for ack.
     /// </remarks>
     private static async Task<Results<Ok<NackReply>, LeaseLost>> NackAsync(
-        Command<NackRequest> command,
+        ResourceRequest<NackRequest> request,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        TimeSpan? delay = Durations.FromMilliseconds(command.Body.DelayMs);
+        string[] leases = [.. request.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
+        TimeSpan? delay = Durations.FromMilliseconds(request.Body.DelayMs);
         IReadOnlyList<string> lost = await queues.NackAsync(
-            command.Name,
+            request.Name,
             leases,
             delay,
             cancellationToken,
-            command.Body.Reason,
-            command.Body.Outcome.ToRecipe()
+            request.Body.Reason,
+            request.Body.Outcome.ToRecipe()
         );
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
@@ -277,14 +277,14 @@ internal static class QueueEndpoints
     /// the same way as for ack.
     /// </remarks>
     private static async Task<Results<Ok<ExtendReply>, LeaseLost>> ExtendAsync(
-        Command<ExtendRequest> command,
+        ResourceRequest<ExtendRequest> request,
         QueueRecipe queues,
         CancellationToken cancellationToken
     )
     {
-        string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        TimeSpan? lease = Durations.FromMilliseconds(command.Body.LeaseMs);
-        IReadOnlyList<string> lost = await queues.ExtendAsync(command.Name, leases, lease, cancellationToken);
+        string[] leases = [.. request.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
+        TimeSpan? lease = Durations.FromMilliseconds(request.Body.LeaseMs);
+        IReadOnlyList<string> lost = await queues.ExtendAsync(request.Name, leases, lease, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
             : TypedResults.Ok(new ExtendReply(leases.Length - lost.Count, lost));
@@ -307,5 +307,5 @@ internal static class QueueEndpoints
         return EventStream.Of(events, QueueTranslation.ToSent);
     }
 
-    private static Tagged<Ok<QueueReply>> Tagged(QueueState queue) => TypedResults.Ok(queue.ToReply()).WithETag(queue.Version);
+    private static ETagResult<Ok<QueueReply>> Tagged(QueueState queue) => TypedResults.Ok(queue.ToReply()).WithETag(queue.Version);
 }

@@ -88,7 +88,7 @@ internal static class QueueTranslation
             settings.DeduplicationWindow.ToMilliseconds()
         );
 
-    internal static QueueMessageReply ToReply(this SeenMessage message) =>
+    internal static QueueMessageReply ToReply(this ListedMessage message) =>
         new(
             message.MessageId,
             MessageQuery.States[(int)message.State],

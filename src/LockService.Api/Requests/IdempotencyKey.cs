@@ -43,7 +43,7 @@ internal static class IdempotencyKey
         {
             (errors ??= new()).Add(Header, Rule);
         }
-        else if (context.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<TakesIdempotencyKey>() is null)
+        else if (context.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IdempotencyKeyMetadata>() is null)
         {
             (errors ??= new()).Add(Header, "is not supported by this operation: a retry would be applied again.");
         }
@@ -128,9 +128,9 @@ internal static class IdempotencyKey
 
 /// <summary>Binds the idempotency key of a request without a body.</summary>
 /// <param name="Request">Null if the request has no key.</param>
-internal readonly record struct KeyInHeader(KeyedRequest? Request)
+internal readonly record struct IdempotencyKeyInHeader(KeyedRequest? Request)
 {
-    public static ValueTask<KeyInHeader> BindAsync(HttpContext context)
+    public static ValueTask<IdempotencyKeyInHeader> BindAsync(HttpContext context)
     {
         if (!context.Request.Headers.ContainsKey(IdempotencyKey.Header))
         {
@@ -138,12 +138,12 @@ internal readonly record struct KeyInHeader(KeyedRequest? Request)
         }
 
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        return new(new KeyInHeader(IdempotencyKey.Read(context, digest)));
+        return new(new IdempotencyKeyInHeader(IdempotencyKey.Read(context, digest)));
     }
 }
 
 /// <summary>Endpoint metadata: a retry with the same idempotency key is safe.</summary>
-internal sealed record TakesIdempotencyKey;
+internal sealed record IdempotencyKeyMetadata;
 
 /// <summary>Declares support for idempotency keys on an endpoint.</summary>
 internal static class IdempotencyKeyExtensions
@@ -161,10 +161,10 @@ internal static class IdempotencyKeyExtensions
     );
 
     /// <summary>Declares a write: accepts the idempotency key, and documents it, its errors and the unknown outcome.</summary>
-    internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint) =>
+    internal static RouteHandlerBuilder WithIdempotencyKey(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithMetadata(
-                new TakesIdempotencyKey(),
+                new IdempotencyKeyMetadata(),
                 s_parameter,
                 new HeaderMetadata(
                     IdempotencyKey.ReplayedHeader,
@@ -175,13 +175,13 @@ internal static class IdempotencyKeyExtensions
             .WithProblems(ProblemKind.OutcomeUnknown, ProblemKind.IdempotencyMismatch);
 
     /// <summary>
-    /// Declares a write that only renews or ends leases (see <see cref="ServesHolders"/>). It is safe to repeat, so it ignores an
+    /// Declares a write that only renews or ends leases (see <see cref="HolderPriorityMetadata"/>). It is safe to repeat, so it ignores an
     /// idempotency key, but accepts one so that a client can send a key with every write.
     /// </summary>
-    internal static RouteHandlerBuilder RenewingOrEndingLeases(this RouteHandlerBuilder endpoint) =>
+    internal static RouteHandlerBuilder AsRenewalOrRelease(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithCommandProblems()
             .WithProblems(ProblemKind.OutcomeUnknown)
-            .WithMetadata(new TakesIdempotencyKey(), s_parameter)
-            .ServingHolders();
+            .WithMetadata(new IdempotencyKeyMetadata(), s_parameter)
+            .WithHolderPriority();
 }

@@ -53,7 +53,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         _after = ReadName(context.Request.Query, AfterParameter, errors);
         _isOneLevel = ReadDelimiter(context.Request.Query, errors);
         errors.ThrowIfAny();
-        _readable = AccessCheck.ReadableNames(context, _prefix);
+        _readable = RequestAuthorizer.ReadableNames(context, _prefix);
     }
 
     public static ValueTask<PageQuery> BindAsync(HttpContext context) => new(new PageQuery(context));
@@ -69,7 +69,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     {
         if (hasBodies || _limit > DefaultLimit)
         {
-            await _context.RequestServices.GetRequiredService<UnreadResponses>().AcquireSlotAsync(_context);
+            await _context.RequestServices.GetRequiredService<UnreadResponseLimiter>().AcquireSlotAsync(_context);
         }
 
         var items = new List<T>();

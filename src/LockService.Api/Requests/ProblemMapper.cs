@@ -40,7 +40,7 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
             case StoreUnavailableException when IsDiskFull(context):
                 return DiskFullProblems.Unavailable();
             case StoreUnavailableException e:
-                string cause = context.RequestServices?.GetService<Coordination>()?.Refusal?.Cause ?? e.Message;
+                string cause = context.RequestServices?.GetService<CoordinationInstance>()?.Refusal?.Cause ?? e.Message;
                 return new ProblemResult(ProblemKind.StoreUnavailable, $"{cause} The request was not applied.");
             case DrainingException:
                 return new ProblemResult(ProblemKind.Draining, ProblemKind.Draining.Example);
@@ -50,7 +50,7 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
                 return DiskFullProblems.Rejected(e.What, e.RetryAfter);
             case QuotaExceededException e:
                 return new QuotaExceeded(e.What, e.Used, e.Limit, e.Setting, e.Advice) { RetryAfter = e.RetryAfter };
-            case WrongKindException e:
+            case UnreadableDataException e:
                 return new ProblemResult(ProblemKind.WrongKind, e.Message);
             case IdempotencyMismatchException e:
                 return new ProblemResult(ProblemKind.IdempotencyMismatch, $"{e.Message} Use a new key for each new request.");
@@ -117,7 +117,8 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
         return nearest ?? $"See {prefix}/openapi.yaml for all routes.";
     }
 
-    private static bool IsDiskFull(HttpContext context) => context.RequestServices?.GetService<Coordination>() is { IsDiskFull: true };
+    private static bool IsDiskFull(HttpContext context) =>
+        context.RequestServices?.GetService<CoordinationInstance>() is { IsDiskFull: true };
 
     /// <summary>Returns the error that the endpoint has declared for this exception type, if any.</summary>
     private static ProblemKind? KindOf(HttpContext context, Exception exception) =>

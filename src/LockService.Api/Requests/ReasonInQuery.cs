@@ -36,7 +36,7 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(Describe());
 
-    internal ForceReleaseOptions ToOptions(HttpContext context, KeyInHeader key) =>
+    internal ForceReleaseOptions ToOptions(HttpContext context, IdempotencyKeyInHeader key) =>
         new()
         {
             Caller = CallerAddress.NameOf(context),
@@ -53,7 +53,7 @@ internal static class ReasonInQueryExtensions
     /// <summary>
     /// Accepts and validates a <c>reason</c> parameter on an endpoint whose handler does not use it. The audit log records it.
     /// </summary>
-    internal static RouteHandlerBuilder TakingReasons(this RouteHandlerBuilder endpoint) =>
+    internal static RouteHandlerBuilder WithReasonParameter(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithMetadata(ReasonInQuery.Describe())
             .AddEndpointFilter(

@@ -8,12 +8,14 @@ namespace LockService.Api.Responses;
 /// <summary>Sends the status and the value of a <see cref="TypedResults"/> result from a buffer, with a Content-Length.</summary>
 /// <remarks>
 /// The framework serializes a value only as fast as the client reads. A client that stops reading would keep megabytes of objects alive
-/// for each request, and nothing would know their size. Serializing first frees the objects and lets <see cref="UnreadResponses"/> bound
-/// the bytes. Headers of the original result, such as Location, are not sent.
+/// for each request, and nothing would know their size. Serializing first frees the objects and lets <see cref="UnreadResponseLimiter"/>
+/// bound the bytes. Headers of the original result, such as Location, are not sent.
 /// </remarks>
 internal sealed class BufferedJson(int status, byte[] body) : IResult
 {
-    /// <summary>The endpoint filter that applies <see cref="From"/> to a handler's result, after the audit log has seen its value.</summary>
+    /// <summary>
+    /// The endpoint filter that applies <see cref="From"/> to a handler's result, after the audit log has seen its value.
+    /// </summary>
     internal static async ValueTask<object?> FilterAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
     {
         object? returned = await next(call);
@@ -48,11 +50,11 @@ internal sealed class BufferedJson(int status, byte[] body) : IResult
         response.StatusCode = status;
         response.ContentType = "application/json; charset=utf-8";
         response.ContentLength = body.Length;
-        if (body.Length <= UnreadResponses.LongBytes)
+        if (body.Length <= UnreadResponseLimiter.LongBytes)
         {
             return response.BodyWriter.WriteAsync(body, CancellationToken.None).AsTask();
         }
 
-        return httpContext.RequestServices.GetRequiredService<UnreadResponses>().WriteAsync(httpContext, body);
+        return httpContext.RequestServices.GetRequiredService<UnreadResponseLimiter>().WriteAsync(httpContext, body);
     }
 }

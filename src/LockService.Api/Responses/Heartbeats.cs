@@ -13,7 +13,7 @@ namespace LockService.Api.Responses;
 /// <list type="number">
 /// <item>If the handler returns within 3 s, the response is the ordinary one.</item>
 /// <item>Otherwise the response starts as <c>202 Accepted</c>, and blank lines are sent at every <see cref="Interval"/>.</item>
-/// <item>The handler's result follows in the same body (<see cref="EnclosedResponse"/>).</item>
+/// <item>The handler's result follows in the same body (<see cref="ResponseAfterHeartbeats"/>).</item>
 /// </list>
 /// The handler runs concurrently with step 2, so it must leave all response headers to its result.
 /// </remarks>
@@ -49,7 +49,7 @@ internal static class Heartbeats
         );
 
     private static bool AreRequested(HttpRequest request) =>
-        !HttpMethods.IsHead(request.Method) && Preferences.Find(request, Preference) is not null;
+        !HttpMethods.IsHead(request.Method) && PreferHeader.Find(request, Preference) is not null;
 
     private static async ValueTask<object?> SendWhileAsync(HttpContext context, Task<object?> handler)
     {
@@ -62,7 +62,7 @@ internal static class Heartbeats
         HttpResponse response = context.Response;
         response.StatusCode = StatusCodes.Status202Accepted;
         response.ContentType = "text/plain; charset=utf-8";
-        response.Headers[Preferences.AppliedHeader] = Preference;
+        response.Headers[PreferHeader.AppliedHeader] = Preference;
         response.Headers["X-Accel-Buffering"] = "no";
         do
         {
@@ -72,7 +72,7 @@ internal static class Heartbeats
 
         // From here on the rest of the pipeline sees a response that has not started. So an exception becomes a problem as usual, and the
         // audit log and the metrics record the enclosed status.
-        var enclosed = new EnclosedResponse(
+        var enclosed = new ResponseAfterHeartbeats(
             context.Features.GetRequiredFeature<IHttpResponseFeature>(),
             context.Features.GetRequiredFeature<IHttpResponseBodyFeature>()
         );

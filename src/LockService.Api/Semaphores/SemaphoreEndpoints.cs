@@ -27,18 +27,18 @@ internal static class SemaphoreEndpoints
             .WithMetadata(SemaphoreExamples.All)
             .WithStoreProblems()
             .WithPermission("semaphores");
-        semaphores.MapPut("/{name}", SetAsync).WithName("setSemaphore").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
+        semaphores.MapPut("/{name}", SetAsync).WithName("setSemaphore").WithCommandProblems().WithIdempotencyKey().WithReasonParameter();
         semaphores
             .MapPost("/{name}/acquire", AcquireAsync)
             .WithName("acquirePermits")
             .WithCommandProblems()
             .WithWaiting()
-            .TakingIdempotencyKeys();
-        semaphores.MapPost("/{name}/renew", RenewAsync).WithName("renewPermits").RenewingOrEndingLeases();
-        semaphores.MapPost("/{name}/release", ReleaseAsync).WithName("releasePermits").RenewingOrEndingLeases();
+            .WithIdempotencyKey();
+        semaphores.MapPost("/{name}/renew", RenewAsync).WithName("renewPermits").AsRenewalOrRelease();
+        semaphores.MapPost("/{name}/release", ReleaseAsync).WithName("releasePermits").AsRenewalOrRelease();
         semaphores.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getSemaphore").AllowStaleReads();
         semaphores.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listSemaphores").AllowStaleReads();
-        semaphores.MapDelete("/{name}", RemoveAsync).WithName("removeSemaphore").TakingIdempotencyKeys().TakingReasons();
+        semaphores.MapDelete("/{name}", RemoveAsync).WithName("removeSemaphore").WithIdempotencyKey().WithReasonParameter();
         semaphores.MapGet("/{name}/events", ListenAsync).WithName("listenToSemaphore").WithProblems(ProblemKind.TooManyWaiters);
     }
 
@@ -48,21 +48,21 @@ internal static class SemaphoreEndpoints
     /// permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. The
     /// semaphore exists until you delete it.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, PreconditionFailed>> SetAsync(
-        Command<SetSemaphoreRequest> command,
+    private static async Task<Results<ETagResult<Ok<SemaphoreReply>>, PreconditionFailed>> SetAsync(
+        ResourceRequest<SetSemaphoreRequest> request,
         Preconditions conditions,
         SemaphoreRecipe semaphores,
         CancellationToken cancellationToken
     )
     {
         SemaphoreState? state = await semaphores.SetAsync(
-            command.Name,
-            (int)command.Body.Limit!.Value,
+            request.Name,
+            (int)request.Body.Limit!.Value,
             conditions.ToCondition(),
-            command.Key,
+            request.Key,
             cancellationToken
         );
-        return state is null ? new PreconditionFailed("semaphore", command.Name) : Tagged(state);
+        return state is null ? new PreconditionFailed("semaphore", request.Name) : Tagged(state);
     }
 
     /// <summary>Acquire permits</summary>
@@ -73,29 +73,29 @@ internal static class SemaphoreEndpoints
     /// semaphore if it does not exist.
     /// </remarks>
     private static async Task<Results<Ok<PermitLeaseReply>, NoPermits, LimitMismatch, ResourceNotFound, LeaseLost>> AcquireAsync(
-        Command<AcquirePermitsRequest> command,
+        ResourceRequest<AcquirePermitsRequest> request,
         SemaphoreRecipe semaphores,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        PermitOptions options = command.Body.ToRecipe(CallerAddress.Of(context), context.Principal, command.Key) with
+        PermitOptions options = request.Body.ToRecipe(CallerAddress.Of(context), context.Principal, request.Key) with
         {
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        PermitResult result = await semaphores.AcquireAsync(command.Name, options, cancellationToken);
+        PermitResult result = await semaphores.AcquireAsync(request.Name, options, cancellationToken);
         return result switch
         {
             PermitResult.Granted(var grant) => TypedResults.Ok(grant.ToReply()),
             PermitResult.NoPermits rejection => new NoPermits(rejection),
             PermitResult.LimitConflict { IsTooMany: true, Limit: var limit } => throw new ProblemException(
-                SemaphoreProblems.TooMany(command.Body.Permits, limit)
+                SemaphoreProblems.TooMany(request.Body.Permits, limit)
             ),
             PermitResult.LimitConflict { Limit: var limit } => new LimitMismatch(
                 limit,
-                $"The semaphore '{command.Name}' has {limit} permits, but the request specifies a different limit."
+                $"The semaphore '{request.Name}' has {limit} permits, but the request specifies a different limit."
             ),
-            PermitResult.NotFound => SemaphoreProblems.NotFound(command.Name),
+            PermitResult.NotFound => SemaphoreProblems.NotFound(request.Name),
             _ => new LeaseLost(),
         };
     }
@@ -106,21 +106,24 @@ internal static class SemaphoreEndpoints
     /// Fails with `lease-lost` if the lease has already ended.
     /// </remarks>
     private static async Task<Results<Ok<PermitLeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command,
+        ResourceRequest<RenewRequest> request,
         SemaphoreRecipe semaphores,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
-        PermitGrant? grant = await semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
+        TimeSpan? ttl = Durations.FromMilliseconds(request.Body.TtlMs);
+        PermitGrant? grant = await semaphores.RenewAsync(request.Name, request.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
     /// <summary>Release permits</summary>
     /// <remarks>Ends the lease. Waiters get the permits immediately.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, SemaphoreRecipe semaphores)
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(
+        ResourceRequest<ReleaseRequest> request,
+        SemaphoreRecipe semaphores
+    )
     {
-        bool wasReleased = await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId);
+        bool wasReleased = await semaphores.ReleaseAsync(request.Name, request.Body.LeaseId);
         return wasReleased ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -129,7 +132,7 @@ internal static class SemaphoreEndpoints
     /// The read is linearizable. The `ETag` covers only the limit, so `If-None-Match` returns 304 even if the holders have changed. A
     /// semaphore that was created implicitly by acquire has no `ETag`.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<SemaphoreReply>>, NotModified, ResourceNotFound>> GetAsync(
+    private static async Task<Results<ETagResult<Ok<SemaphoreReply>>, NotModified, ResourceNotFound>> GetAsync(
         NameInPath path,
         IfNoneMatchHeader known,
         SemaphoreRecipe semaphores,
@@ -174,7 +177,7 @@ internal static class SemaphoreEndpoints
         NameInPath path,
         ForceInQuery force,
         Preconditions conditions,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         SemaphoreRecipe semaphores,
         HttpContext context
     )
@@ -210,5 +213,5 @@ internal static class SemaphoreEndpoints
         return EventStream.Of(events, SemaphoreTranslation.ToSent);
     }
 
-    private static Tagged<Ok<SemaphoreReply>> Tagged(SemaphoreState state) => TypedResults.Ok(state.ToReply()).WithETag(state.Version);
+    private static ETagResult<Ok<SemaphoreReply>> Tagged(SemaphoreState state) => TypedResults.Ok(state.ToReply()).WithETag(state.Version);
 }

@@ -18,15 +18,16 @@ internal static class HealthEndpoints
 
     internal static void MapHealthProbes(this RouteGroupBuilder service)
     {
-        // PublicArea.Probes also exempts the probes from the quotas, so a client at its limit cannot make the instance look unhealthy.
-        RouteGroupBuilder probes = service.MapGroup("").WithPermission(RouteAccess.Service, area: PublicArea.Probes);
+        // PublicEndpointGroup.Probes also exempts the probes from the quotas, so a client at its limit cannot make the instance look
+        // unhealthy.
+        RouteGroupBuilder probes = service.MapGroup("").WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Probes);
         probes.MapProbe("/livez", runChecks: false, WriteLiveAsync).WithName("getLive");
 
         RouteGroupBuilder readiness = probes
             .MapGroup("")
             .WithMetadata(new ProblemMetadata(ProblemKind.StoreUnavailable), new ProblemMetadata(ProblemKind.Draining))
             .WithMetadata(
-                AuthenticatedProbe.Parameter,
+                ProbeCredentialParameter.Parameter,
                 new ProblemMetadata(ProblemKind.Unauthenticated),
                 new ProblemMetadata(ProblemKind.AuthenticationUnavailable),
                 new ProblemMetadata(ProblemKind.QuotaExceeded)
@@ -46,7 +47,7 @@ internal static class HealthEndpoints
         {
             Predicate = _ => runChecks,
             ResponseWriter = writer,
-            // RequestConventions already sets Cache-Control: no-store on every response.
+            // CommonHttpRulesMiddleware already sets Cache-Control: no-store on every response.
             AllowCachingResponses = true,
         };
 
@@ -81,7 +82,7 @@ internal static class HealthEndpoints
         return new ProblemResult(kind, failed.Description ?? kind.Example).ExecuteAsync(context);
     }
 
-    private sealed class StoreHealthCheck(Coordination coordination) : IHealthCheck
+    private sealed class StoreHealthCheck(CoordinationInstance coordination) : IHealthCheck
     {
         internal const string Name = "store";
 

@@ -24,7 +24,7 @@ internal static class ServiceEndpoints
         RouteGroupBuilder document = service
             .MapGroup("")
             .ExcludeFromDescription()
-            .WithPermission(RouteAccess.Service, area: PublicArea.Document);
+            .WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Document);
         service.MapMethods("/v1/status", Methods.GetAndHead, GetStatus).WithName("getStatus");
         service.MapHealthProbes();
         document.MapMethods("/openapi.yaml", Methods.GetAndHead, (ContractDocument document) =>
@@ -41,7 +41,7 @@ internal static class ServiceEndpoints
     /// Returns the version, the instance id, and the state of the ZooKeeper connection and of each ZooKeeper server. It also
     /// works while ZooKeeper is unavailable.
     /// </remarks>
-    private static Ok<StatusReply> GetStatus(Coordination coordination)
+    private static Ok<StatusReply> GetStatus(CoordinationInstance coordination)
     {
         StoreStatus store = coordination.Status;
         long? timeout = (long?)store.SessionTimeout?.TotalMilliseconds;

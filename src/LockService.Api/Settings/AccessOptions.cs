@@ -32,7 +32,9 @@ internal sealed class AccessOptions : IValidatableObject
     /// <summary>A PEM file with the certificate authorities whose client certificates are accepted. Default: none.</summary>
     public string? ClientAuthorityFile { get; set; }
 
-    /// <summary>Comma-separated <see cref="PublicArea"/>s that need no authentication, or <c>none</c>. Default: all but metrics.</summary>
+    /// <summary>
+    /// Comma-separated <see cref="PublicEndpointGroup"/>s that need no authentication, or <c>none</c>. Default: all but metrics.
+    /// </summary>
     public string Public { get; set; } = "document,console";
 
     /// <summary>Whether the service may listen on a non-loopback address without authentication. Default: false.</summary>
@@ -43,8 +45,8 @@ internal sealed class AccessOptions : IValidatableObject
 
     internal bool AcceptsTokens => TokenAuthority is not null || TokenKeyFile is not null;
 
-    internal IReadOnlySet<PublicArea> PublicAreas =>
-        field ??= Setting.Split(Public).Select(ParseArea).OfType<PublicArea>().Append(PublicArea.Probes).ToHashSet();
+    internal IReadOnlySet<PublicEndpointGroup> PublicAreas =>
+        field ??= Setting.Split(Public).Select(ParseArea).OfType<PublicEndpointGroup>().Append(PublicEndpointGroup.Probes).ToHashSet();
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
@@ -150,6 +152,8 @@ internal sealed class AccessOptions : IValidatableObject
         }
     }
 
-    private static PublicArea? ParseArea(string word) =>
-        Enum.TryParse(word, ignoreCase: true, out PublicArea area) && Enum.IsDefined(area) && area != PublicArea.Probes ? area : null;
+    private static PublicEndpointGroup? ParseArea(string word) =>
+        Enum.TryParse(word, ignoreCase: true, out PublicEndpointGroup area) && Enum.IsDefined(area) && area != PublicEndpointGroup.Probes
+            ? area
+            : null;
 }

@@ -8,7 +8,7 @@ namespace LockService.Api.Telemetry;
 
 /// <summary>
 /// Creates the OTLP exporter's HTTP client, because the exporter's own client downloads from URLs in the collector's certificate (see
-/// <see cref="OfflineTls"/>). The exporter applies the standard certificate variables only to its own client, so they are read here.
+/// <see cref="OutgoingTlsPolicy"/>). The exporter applies the standard certificate variables only to its own client, so they are read here.
 /// </summary>
 internal static class CollectorClient
 {
@@ -21,7 +21,7 @@ internal static class CollectorClient
             authorities.ImportFromPemFile(authorityFile);
         }
 
-        SocketsHttpHandler handler = OfflineTls.CreateHandler(authorities);
+        SocketsHttpHandler handler = OutgoingTlsPolicy.CreateHandler(authorities);
 
         // The headers can contain a credential, which must not follow a redirect.
         handler.AllowAutoRedirect = false;

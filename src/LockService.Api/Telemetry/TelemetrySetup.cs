@@ -83,7 +83,7 @@ internal static class TelemetrySetup
     {
         if (!IsDisabled(app.Configuration))
         {
-            app.MapPrometheusScrapingEndpoint("/metrics").WithPermission(RouteAccess.Service, Verb.Read, PublicArea.Metrics);
+            app.MapPrometheusScrapingEndpoint("/metrics").WithPermission(RouteAccess.Service, Verb.Read, PublicEndpointGroup.Metrics);
         }
     }
 

@@ -28,13 +28,13 @@ internal static class ConsoleEndpoints
         RouteGroupBuilder console = routes
             .MapGroup("/console")
             .ExcludeFromDescription()
-            .WithPermission(RouteAccess.Service, area: PublicArea.Console);
+            .WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Console);
         console.MapMethods("", Methods.GetAndHead, GetPage);
         console.MapMethods("/{file}", Methods.GetAndHead, GetFile);
         routes
             .MapMethods("/", Methods.GetAndHead, GetRoot)
             .ExcludeFromDescription()
-            .WithPermission(RouteAccess.Service, area: PublicArea.Console);
+            .WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Console);
     }
 
     /// <summary>Redirects browsers from the root path to the console. Other clients get 404.</summary>

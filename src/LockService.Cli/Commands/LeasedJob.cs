@@ -25,18 +25,18 @@ internal static class LeasedJob
         Func<CancellationToken, Task<IEnumerable<string>>> holders
     )
         where THandle : LeaseHandle =>
-        Signals.HandleAsync(async signals =>
+        SignalDispatcher.HandleAsync(async signals =>
         {
             Task<THandle?> acquiring = acquire(signals.Stop);
             if (context.Get(CommonOptions.Wait).Time != TimeSpan.Zero)
             {
-                await ReportWaitAsync(name, acquiring, () => Holders.DescribeAsync(holders, signals.Stop));
+                await ReportWaitAsync(name, acquiring, () => HolderFormatter.DescribeAsync(holders, signals.Stop));
             }
 
             await using THandle? held = await acquiring;
             if (held is null)
             {
-                string heldBy = await Holders.DescribeAsync(holders, signals.Stop);
+                string heldBy = await HolderFormatter.DescribeAsync(holders, signals.Stop);
                 ErrorOutput.Write($"could not acquire {name}{heldBy}.");
                 return ExitCodes.TryAgain;
             }
@@ -44,8 +44,16 @@ internal static class LeasedJob
             return await RunAsync(context, name, held, signals);
         });
 
-    /// <summary>Runs the command under a lease that is already held, and forwards signals to it. A period is for <c>--once-per</c>.</summary>
-    internal static async Task<int> RunAsync(CommandContext context, string name, LeaseHandle held, Signals signals, string? period = null)
+    /// <summary>
+    /// Runs the command under a lease that is already held, and forwards signals to it. A period is for <c>--once-per</c>.
+    /// </summary>
+    internal static async Task<int> RunAsync(
+        CommandContext context,
+        string name,
+        LeaseHandle held,
+        SignalDispatcher signals,
+        string? period = null
+    )
     {
         var environment = new Dictionary<string, string>
         {

@@ -59,7 +59,7 @@ internal static class LockCommand
                 };
 
             // Locks.AcquireAsync would return a handle, which must be disposed, and then releases the lock.
-            return Signals.HandleAsync(async signals =>
+            return SignalDispatcher.HandleAsync(async signals =>
             {
                 Granted<LeaseReply>? granted = await context.Client.Leases.AcquireAsync<AcquireRequest, LeaseReply>(
                     PathOf(context, "acquire"),
@@ -142,7 +142,7 @@ internal static class LockCommand
             ErrorOutput.Write(
                 state switch
                 {
-                    { Held: true } => $"revoked {name} from {Holders.Name(state.Holders.Select(holder => holder.Owner))}.",
+                    { Held: true } => $"revoked {name} from {HolderFormatter.Name(state.Holders.Select(holder => holder.Owner))}.",
                     { LockDelayRemainingMs: not null } => $"ended the lock delay of {name}.",
                     _ => $"{name} was not held.",
                 }

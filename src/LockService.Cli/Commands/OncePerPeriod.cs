@@ -27,7 +27,11 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
     private TimeSpan CounterTtl => Durations.Min(KeptPeriods * period.Length, TimeSpan.FromMilliseconds(IncrementRequest.MaxTtlMs));
 
     /// <returns>The command's exit code, or one of <see cref="ExitCodes"/>. It is 0 only if the job is done for this period.</returns>
-    internal async Task<int> RunAsync(LockOptions options, Func<CancellationToken, Task<IEnumerable<string>>> holders, Signals signals)
+    internal async Task<int> RunAsync(
+        LockOptions options,
+        Func<CancellationToken, Task<IEnumerable<string>>> holders,
+        SignalDispatcher signals
+    )
     {
         period.ThrowIfZoneIsUnknown();
         try
@@ -51,7 +55,11 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
             _ => $"exited with code {exitCode}",
         };
 
-    private async Task<int> StandByAsync(LockOptions options, Func<CancellationToken, Task<IEnumerable<string>>> holders, Signals signals)
+    private async Task<int> StandByAsync(
+        LockOptions options,
+        Func<CancellationToken, Task<IEnumerable<string>>> holders,
+        SignalDispatcher signals
+    )
     {
         TimeSpan wait = options.Wait == Timeout.InfiniteTimeSpan ? period.Length : Durations.Min(options.Wait, period.Length);
         await using LockHandle? held = await context.Client.Locks.TryAcquireAsync(name, options with { Wait = wait }, signals.Stop);
@@ -76,14 +84,14 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         string heldBy = "";
         if (held is null)
         {
-            heldBy = await Holders.DescribeAsync(holders, signals.Stop);
+            heldBy = await HolderFormatter.DescribeAsync(holders, signals.Stop);
         }
 
         ErrorOutput.Write($"could not acquire {name} in time for {_current}{heldBy}.");
         return ExitCodes.TryAgain;
     }
 
-    private async Task<int> RunAndRecordAsync(LockHandle held, Signals signals)
+    private async Task<int> RunAndRecordAsync(LockHandle held, SignalDispatcher signals)
     {
         int exitCode = await LeasedJob.RunAsync(context, name, held, signals, _current);
         if (exitCode != 0)

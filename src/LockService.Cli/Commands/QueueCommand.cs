@@ -11,7 +11,9 @@ using LockService.Contracts.Queues;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl queue</c>: the verbs for producers and consumers. <see cref="QueueAdminCommands"/> has those for operators.</summary>
+/// <summary>
+/// <c>lockctl queue</c>: the verbs for producers and consumers. <see cref="QueueAdminCommands"/> has those for operators.
+/// </summary>
 internal static class QueueCommand
 {
     /// <summary>OpenTelemetry's environment variable for the trace context of a process.</summary>
@@ -260,7 +262,7 @@ internal static class QueueCommand
 
     private static async Task<int> ConsumeAsync(CommandContext context, ConsumerOptions options)
     {
-        using var signals = new Signals();
+        using var signals = new SignalDispatcher();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(signals.Stop);
         int? startFailure = null;
         await context.Client.Queues.ConsumeWithLeasesAsync(context.Get(s_queue), HandleAsync, options, stop.Token);

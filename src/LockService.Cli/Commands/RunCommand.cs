@@ -57,7 +57,7 @@ internal static class RunCommand
         }
 
         var job = new OncePerPeriod(context, name, Period.Of(context.Get(s_period)));
-        return Signals.HandleAsync(signals => job.RunAsync(options, HoldersAsync, signals));
+        return SignalDispatcher.HandleAsync(signals => job.RunAsync(options, HoldersAsync, signals));
 
         async Task<IEnumerable<string>> HoldersAsync(CancellationToken stop) =>
             (await locks.GetAsync(name, stop)).Holders.Select(holder => holder.Owner);

@@ -66,9 +66,11 @@ internal sealed unsafe class Guardian
 
     private Guardian(int channel) => _channel = channel;
 
-    /// <summary>The signals that must be blocked when the guardian starts, so that it can take them from its <see cref="SignalInbox"/>.</summary>
+    /// <summary>
+    /// The signals that must be blocked when the guardian starts, so that it can take them from its <see cref="SignalInbox"/>.
+    /// </summary>
     internal static SignalSet BlockedSignals =>
-        SignalSet.Of([.. Signals.Forwarded, Posix.Child, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput]);
+        SignalSet.Of([.. SignalDispatcher.Forwarded, Posix.Child, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput]);
 
     private bool SharesGroup => _group != Environment.ProcessId;
 
@@ -77,7 +79,14 @@ internal sealed unsafe class Guardian
     /// <c>pkill -f nightly.sh</c>, which matches <c>lockctl</c>, leaves the guardian alive.
     /// </summary>
     internal static byte[][] CommandLine(int channel, int commandSize) =>
-        Posix.Encode(Name, Command, $"{channel}", $"{Inherited.OpenFileLimit}", $"{Inherited.BlockedSignals.Bits}", $"{commandSize}");
+        Posix.Encode(
+            Name,
+            Command,
+            $"{channel}",
+            $"{InheritedProcessState.OpenFileLimit}",
+            $"{InheritedProcessState.BlockedSignals.Bits}",
+            $"{commandSize}"
+        );
 
     /// <summary>The guardian's entry point.</summary>
     /// <param name="arguments">The words of <see cref="CommandLine"/> that follow <see cref="Command"/>.</param>
@@ -170,12 +179,12 @@ internal sealed unsafe class Guardian
         }
 
         Report(new(JobState.Running, 0));
-        _main = Posix.Spawn(command[0], command, Inherited.Variables, blocked);
+        _main = Posix.Spawn(command[0], command, InheritedProcessState.Variables, blocked);
         if (_main == -Posix.UnknownFormat)
         {
             // Like execvp, let the shell run a script that has no #! line.
             byte[][] words = [.. Posix.Encode("/bin/sh", "-c", "exec \"$0\" \"$@\""), .. command];
-            _main = Posix.Spawn(words[0], words, Inherited.Variables, blocked);
+            _main = Posix.Spawn(words[0], words, InheritedProcessState.Variables, blocked);
         }
 
         if (_main < 0)
@@ -408,7 +417,7 @@ internal sealed unsafe class Guardian
     {
         while (_inbox.Take() is { } signal)
         {
-            if (Signals.Termination.Contains(signal.Number))
+            if (SignalDispatcher.Termination.Contains(signal.Number))
             {
                 _terminationSignal = signal.Number;
                 if (SharesGroup)
@@ -416,7 +425,7 @@ internal sealed unsafe class Guardian
                     Forward(signal, process => !IsDaemon(process));
                 }
             }
-            else if (Signals.Forwarded.Contains(signal.Number))
+            else if (SignalDispatcher.Forwarded.Contains(signal.Number))
             {
                 // SIGUSR1 and SIGUSR2 are for the main process. They would kill the programs that it runs.
                 if (SharesGroup)

@@ -50,7 +50,7 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
 
     /// <summary>Runs the job until all its processes except daemons have exited, or the lease is lost.</summary>
     /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
-    internal Task<JobResult> RunAsync(Signals? signals)
+    internal Task<JobResult> RunAsync(SignalDispatcher? signals)
     {
         if (OperatingSystem.IsWindows())
         {

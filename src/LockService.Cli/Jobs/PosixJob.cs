@@ -20,7 +20,7 @@ namespace LockService.Cli.Jobs;
 /// </remarks>
 /// <param name="job">The job.</param>
 /// <param name="signals">The signals to forward; null for a consumer's job, of which several run at once.</param>
-internal sealed class PosixJob(Job job, Signals? signals)
+internal sealed class PosixJob(Job job, SignalDispatcher? signals)
 {
     /// <summary>A guardian that starts at the same time as another would inherit that one's socket, and hide the death of its peer.</summary>
     private static readonly SemaphoreSlim s_spawnLock = new(1);
@@ -28,13 +28,15 @@ internal sealed class PosixJob(Job job, Signals? signals)
     /// <summary>The guardians that have not been reaped, by process id. They are added under <see cref="s_spawnLock"/>.</summary>
     private static readonly ConcurrentDictionary<int, PosixJob> s_guardians = new();
 
-    /// <summary>The children that <c>lockctl</c> had from its start, such as the <c>tee</c> in <c>exec lockctl … > >(tee log)</c>.</summary>
+    /// <summary>
+    /// The children that <c>lockctl</c> had from its start, such as the <c>tee</c> in <c>exec lockctl … > >(tee log)</c>.
+    /// </summary>
     private static HashSet<int>? s_bystanders;
 
     private static readonly TimeSpan s_reapInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly bool _sharesGroup = signals is not null && ProcessTree.IsAvailable;
-    private readonly byte[] _command = Posix.JoinWords(Inherited.LastArguments(job.Command.Count));
+    private readonly byte[] _command = Posix.JoinWords(InheritedProcessState.LastArguments(job.Command.Count));
 
     private int _guardian;
     private int _channel;
@@ -98,7 +100,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
 
         if (signals is not null)
         {
-            signal = Signals.Received ?? signal;
+            signal = SignalDispatcher.Received ?? signal;
         }
 
         bool failsIfSignalled = job.FailsIfSignalled || (_leftWorkBeforeSignal && result.ExitCode == 0);
@@ -138,7 +140,9 @@ internal sealed class PosixJob(Job job, Signals? signals)
         // An outer lockctl may have set the same variables, and this job must not see its fencing token.
         byte[][] environment =
         [
-            .. Inherited.Variables.Where(variable => !job.Environment.ContainsKey(Encoding.UTF8.GetString(variable).Split('=')[0])),
+            .. InheritedProcessState.Variables.Where(variable =>
+                !job.Environment.ContainsKey(Encoding.UTF8.GetString(variable).Split('=')[0])
+            ),
             .. Posix.Encode(job.Environment.Select(variable => $"{variable.Key}={variable.Value}")),
         ];
         AnonymousPipeServerStream? input = null;
@@ -171,7 +175,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
         }
     }
 
-    private async Task<GuardianReport?> RunInCallersGroupAsync(Signals source)
+    private async Task<GuardianReport?> RunInCallersGroupAsync(SignalDispatcher source)
     {
         using var relay = new SignalRelay(_guardian);
         source.ForwardTo(relay.Forward);
@@ -179,7 +183,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
 
         // A signal to the group can end the job before this process has run its own handler. Wait until the handler has run, or the
         // signal has proved to be a stray one. A job that has lost its guardian must be killed without delay.
-        while (report?.Result.State != JobState.Running && Signals.Received is null && relay.Witnessed != default)
+        while (report?.Result.State != JobState.Running && SignalDispatcher.Received is null && relay.Witnessed != default)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
         }
@@ -203,7 +207,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
         {
             // A signal to the group can miss the guardian, which leaves the group for an instant whenever it checks for leftovers.
             Posix.Signal(_guardian, signal);
-            if (Signals.Termination.Contains(signal))
+            if (SignalDispatcher.Termination.Contains(signal))
             {
                 Posix.Signal(-_guardian, signal);
             }
@@ -220,7 +224,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
     /// <summary>Sends deadlines until the guardian exits, and returns its last report. The first deadline starts the job.</summary>
     private async Task<GuardianReport?> SuperviseAsync(SignalRelay? relay)
     {
-        if (signals is not null && Signals.Received is { } early)
+        if (signals is not null && SignalDispatcher.Received is { } early)
         {
             Posix.Signal(_guardian, early);
         }
@@ -270,7 +274,7 @@ internal sealed class PosixJob(Job job, Signals? signals)
                 {
                     // A signal to the group reaches the witness at once, and this process's handler and the guardian only later.
                     SignalSet witnessed = relay?.Witnessed ?? default;
-                    _leftWorkBeforeSignal = !Signals.Termination.Any(witnessed.Contains) && Signals.Received is null;
+                    _leftWorkBeforeSignal = !SignalDispatcher.Termination.Any(witnessed.Contains) && SignalDispatcher.Received is null;
                 }
                 else if (last is { Remaining: RemainingProcesses.Daemons, Result.State: JobState.Running } && job.Lease.IsHeld)
                 {
@@ -340,7 +344,9 @@ internal sealed class PosixJob(Job job, Signals? signals)
     /// Finds the job's processes among the orphans. A consumer has also adopted the daemons of earlier jobs, and an orphan does not show
     /// which job it came from. So only the processes in the job's sessions count there, along with their descendants.
     /// </summary>
-    /// <param name="sessions">The job's known sessions. The descendants' sessions are added, because killing their parents erases the link.</param>
+    /// <param name="sessions">
+    /// The job's known sessions. The descendants' sessions are added, because killing their parents erases the link.
+    /// </param>
     private async Task<List<ProcessEntry>> TraceJobAsync(HashSet<int> sessions)
     {
         List<ProcessEntry> orphans = await FindOrphansAsync();

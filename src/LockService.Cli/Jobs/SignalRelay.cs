@@ -18,7 +18,9 @@ internal sealed class SignalRelay : IDisposable
 
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary><c>timeout</c> and systemd signal <c>lockctl</c> first and the others an instant later. That counts as one signal.</summary>
+    /// <summary>
+    /// <c>timeout</c> and systemd signal <c>lockctl</c> first and the others an instant later. That counts as one signal.
+    /// </summary>
     private static readonly TimeSpan s_mergeTime = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
@@ -38,14 +40,16 @@ internal sealed class SignalRelay : IDisposable
         _ = DropStraySignalsAsync();
     }
 
-    /// <summary>Those of <see cref="Signals.Forwarded"/> that the witness has received, until they are passed on or dropped.</summary>
+    /// <summary>
+    /// Those of <see cref="SignalDispatcher.Forwarded"/> that the witness has received, until they are passed on or dropped.
+    /// </summary>
     internal SignalSet Witnessed
     {
         get
         {
             lock (_gate)
             {
-                return SignalSet.Of(Signals.Forwarded.Where(ProcessTree.PendingSignals(_witness).Contains));
+                return SignalSet.Of(SignalDispatcher.Forwarded.Where(ProcessTree.PendingSignals(_witness).Contains));
             }
         }
     }
@@ -89,7 +93,9 @@ internal sealed class SignalRelay : IDisposable
         return Posix.Spawn(command[0], command, [], SignalSet.All, streams: [pipe, pipe, pipe]);
     }
 
-    /// <summary>Drops signals that reach the witness but not <c>lockctl</c>, as from <c>killall cat</c>. They would hide a later signal.</summary>
+    /// <summary>
+    /// Drops signals that reach the witness but not <c>lockctl</c>, as from <c>killall cat</c>. They would hide a later signal.
+    /// </summary>
     private async Task DropStraySignalsAsync()
     {
         (int Witness, SignalSet Pending) last = default;

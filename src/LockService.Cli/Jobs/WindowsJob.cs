@@ -30,7 +30,7 @@ internal static class WindowsJob
     /// <summary>The longest single wait. Timeouts do not count time that the machine spends asleep, so the clock is re-read often.</summary>
     private const int MaxWaitMs = 200;
 
-    internal static async Task<JobResult> RunAsync(Job job, Signals? signals)
+    internal static async Task<JobResult> RunAsync(Job job, SignalDispatcher? signals)
     {
         string name = $"lockctl-{Guid.NewGuid():N}";
         using JobObject processes = JobObject.Create(name);
@@ -60,7 +60,7 @@ internal static class WindowsJob
     internal static int RunGuardian(string name, string[] command)
     {
         // Survive Ctrl-C, because the job may need time to shut down.
-        using var signals = new Signals();
+        using var signals = new SignalDispatcher();
         try
         {
             JobObject.Join(name);

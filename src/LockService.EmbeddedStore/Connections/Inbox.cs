@@ -1,7 +1,7 @@
 namespace LockService.EmbeddedStore.Connections;
 
 /// <summary>Frames received on a connection. Null frames mean that the connection was closed.</summary>
-internal readonly record struct Received(ClientConnection Connection, FrameBatch? Frames);
+internal readonly record struct ReceivedFrames(ClientConnection Connection, FrameBatch? Frames);
 
 /// <summary>
 /// The queue that carries requests from the connections' threads to the server thread. Thread-safe, with a single consumer.
@@ -9,8 +9,8 @@ internal readonly record struct Received(ClientConnection Connection, FrameBatch
 internal sealed class Inbox
 {
     private readonly object _gate = new();
-    private List<Received> _waiting = [];
-    private List<Received> _taken = [];
+    private List<ReceivedFrames> _waiting = [];
+    private List<ReceivedFrames> _taken = [];
     private bool _closed;
 
     /// <summary>Queues frames, or null to report a disconnect. If the inbox is closed, closes the connection instead.</summary>
@@ -20,7 +20,7 @@ internal sealed class Inbox
         {
             if (!_closed)
             {
-                _waiting.Add(new Received(connection, frames));
+                _waiting.Add(new ReceivedFrames(connection, frames));
                 if (_waiting.Count == 1)
                 {
                     Monitor.Pulse(_gate);
@@ -35,7 +35,7 @@ internal sealed class Inbox
 
     /// <summary>Waits until the inbox is not empty or the timeout elapses.</summary>
     /// <returns>Everything queued since the last call, valid until the next call. Null if the inbox is closed.</returns>
-    internal IReadOnlyList<Received>? Take(TimeSpan atMost)
+    internal IReadOnlyList<ReceivedFrames>? Take(TimeSpan atMost)
     {
         lock (_gate)
         {

@@ -6,7 +6,7 @@ namespace LockService.EmbeddedStore.Storage;
 /// <remarks>
 /// <para>
 /// <b>Writes.</b> A commit appends its batch to the <see cref="Journal"/> with one disk flush. When the journal has grown enough, a
-/// compaction moves the latest value of each key to the <see cref="RecordTable"/>. Most values, such as short leases, are deleted before
+/// compaction moves the latest value of each key to the <see cref="CompactedTable"/>. Most values, such as short leases, are deleted before
 /// the next compaction and never reach that table. This is cheaper than writing a row for each value in each commit.
 /// </para>
 /// <para>
@@ -131,7 +131,7 @@ internal sealed class DurableMap : IDisposable
     internal void FlushControlFile() => _lock.Remember(_control.Flush());
 
     /// <summary>Updates <see cref="IsFull"/>. Call it periodically, because other programs also use and free disk space.</summary>
-    internal void CheckSpace()
+    internal void RefreshDiskState()
     {
         if (IsFull)
         {

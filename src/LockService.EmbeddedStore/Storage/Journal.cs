@@ -26,9 +26,9 @@ internal sealed class Journal
     private const int CompactionThresholdRows = 256;
 
     /// <summary>
-    /// The journal also needs a compaction once its keys are spread over this many pages of the <see cref="RecordTable"/>. This keeps each
-    /// compaction short, which matters because all requests wait while it rewrites those pages. With the row limit alone, 1 MiB of updates
-    /// to random znodes in a large store could touch thousands of pages.
+    /// The journal also needs a compaction once its keys are spread over this many pages of the <see cref="CompactedTable"/>. This keeps
+    /// each compaction short, which matters because all requests wait while it rewrites those pages. With the row limit alone, 1 MiB of
+    /// updates to random znodes in a large store could touch thousands of pages.
     /// </summary>
     private const int CompactionThresholdPages = 256;
 

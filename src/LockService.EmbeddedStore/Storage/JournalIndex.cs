@@ -11,7 +11,7 @@ internal sealed class JournalIndex
 {
     private const int HeaderSize = sizeof(long) + sizeof(int);
 
-    /// <summary>Roughly how many small records with consecutive keys share a page of the <see cref="RecordTable"/>.</summary>
+    /// <summary>Roughly how many small records with consecutive keys share a page of the <see cref="CompactedTable"/>.</summary>
     private const int KeysPerPage = 32;
 
     private readonly Dictionary<long, (int Start, int Length)> _locations = [];
@@ -22,7 +22,7 @@ internal sealed class JournalIndex
     /// <summary>The keys that the batches wrote or deleted.</summary>
     internal IReadOnlyCollection<long> Keys => _locations.Keys;
 
-    /// <summary>An estimate of how many pages of the <see cref="RecordTable"/> hold the <see cref="Keys"/>.</summary>
+    /// <summary>An estimate of how many pages of the <see cref="CompactedTable"/> hold the <see cref="Keys"/>.</summary>
     internal int EstimatedPages => _pages.Count;
 
     /// <exception cref="ArgumentException">

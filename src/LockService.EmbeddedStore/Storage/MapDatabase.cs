@@ -6,8 +6,8 @@ using static SQLitePCL.raw;
 namespace LockService.EmbeddedStore.Storage;
 
 /// <summary>
-/// The SQLite database behind a <see cref="DurableMap"/>. The <see cref="RecordTable"/> holds the values as of the last compaction, and the
-/// <see cref="Journal"/> holds the changes since then.
+/// The SQLite database behind a <see cref="DurableMap"/>. The <see cref="CompactedTable"/> holds the values as of the last compaction, and
+/// the <see cref="Journal"/> holds the changes since then.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -40,7 +40,7 @@ internal sealed class MapDatabase : IDisposable
     private readonly SqliteConnection _connection;
     private readonly SqliteCommand _begin;
     private readonly SqliteCommand _commit;
-    private readonly RecordTable _records;
+    private readonly CompactedTable _records;
     private readonly Journal _journal;
     private Header _header;
 
@@ -90,7 +90,7 @@ internal sealed class MapDatabase : IDisposable
 
             _begin = _connection.Prepare("BEGIN");
             _commit = _connection.Prepare("COMMIT");
-            _records = new RecordTable(_connection);
+            _records = new CompactedTable(_connection);
             _journal = new Journal(_connection, _header.StoreId, _header.JournalStart);
             if (Position < control?.Position)
             {
@@ -405,7 +405,7 @@ internal sealed class MapDatabase : IDisposable
     /// <summary>The row of the <c>header</c> table.</summary>
     /// <param name="StoreId">See <see cref="ControlRecord.StoreId"/>.</param>
     /// <param name="JournalStart">The journal position at the last compaction.</param>
-    /// <param name="TableChecksum">See <see cref="RecordTable"/>.</param>
+    /// <param name="TableChecksum">See <see cref="CompactedTable"/>.</param>
     private readonly record struct Header(long StoreId, long JournalStart, long TableChecksum)
     {
         internal long ComputeChecksum()

@@ -103,8 +103,8 @@ internal class TreeStore(DurableMap? map) : IDisposable
         }
     }
 
-    /// <inheritdoc cref="DurableMap.CheckSpace"/>
-    internal void CheckSpace() => map?.CheckSpace();
+    /// <inheritdoc cref="DurableMap.RefreshDiskState"/>
+    internal void CheckSpace() => map?.RefreshDiskState();
 
     /// <summary>Closes the map.</summary>
     public void Dispose()

@@ -48,7 +48,7 @@ internal sealed class BoundContender(string binding, string prefix, string? cont
     /// ends, so that those clients wait for the delay too.
     /// </summary>
     internal override void PassTo(AtomicWrite write, string delay) =>
-        write.CreateListed(BindingOf(delay, LeaseResource.PathOf(prefix)), Encoding.UTF8.GetBytes(prefix));
+        write.CreateListed(BindingOf(delay, LeaseResource.ParentOf(prefix)), Encoding.UTF8.GetBytes(prefix));
 
     private static string NameOf(string path) => path[(path.LastIndexOf('/') + 1)..];
 }
@@ -72,7 +72,7 @@ internal sealed class BoundContenderReader(BatchedReads reads) : IBindingReader
                 .Where(pair => pair.Second is not null)
                 .Select(pair => (pair.First, Encoding.UTF8.GetString(pair.Second!.Data.Span))),
         ];
-        string[] directories = [.. bindings.Select(binding => LeaseResource.PathOf(binding.Prefix))];
+        string[] directories = [.. bindings.Select(binding => LeaseResource.ParentOf(binding.Prefix))];
         DirectoryListing?[] listings = await reads.ListAsync(client, directories, latest: false, cancellationToken);
         return bindings.Select(
             (binding, i) =>

@@ -133,7 +133,7 @@ internal sealed class BridgedAcquirer(
 internal sealed class ContenderWaits(
     BridgedLocks locks,
     BridgedGrants grants,
-    LocalWaiters localWaiters,
+    WaiterMailboxes mailboxes,
     InstanceLifetime lifetime,
     TimeProvider clock
 )
@@ -142,10 +142,10 @@ internal sealed class ContenderWaits(
     internal async Task<(bool IsFirst, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         bool mayWait = request.RemainingWait(clock) > TimeSpan.Zero;
-        using WaiterLimit.Reservation? seat = mayWait ? localWaiters.Limit.Reserve() : null;
+        using WaiterLimiter.Reservation? seat = mayWait ? mailboxes.Limiter.Reserve() : null;
         BridgedLock bridged = locks.Find(request.Resource)!;
         string contender = bridged.ContenderOf(request.Node, request.Options.Mode);
-        if (!await bridged.EnterAsync(request.Lease.Path, contender, request.Options.Owner))
+        if (!await bridged.EnterAsync(request.LeaseId.Path, contender, request.Options.Owner))
         {
             throw BridgedGrants.Lost();
         }
@@ -167,7 +167,7 @@ internal sealed class ContenderWaits(
 
     private async Task RenewAndWaitAsync(LeaseRequest request, BridgedLock bridged, Contender blocker, CancellationToken cancellationToken)
     {
-        TimeSpan ttl = request.Template.Lease;
+        TimeSpan ttl = request.Template.Duration;
         if (await grants.RenewAsync(request, new RenewTerms(ttl), record: null) is null)
         {
             throw BridgedGrants.Lost();
@@ -175,7 +175,7 @@ internal sealed class ContenderWaits(
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.Draining);
         var timeout = TimeSpan.FromTicks(Math.Clamp(request.RemainingWait(clock).Ticks, 0, ttl.Ticks / 3));
-        WorkSlot.Release();
+        LoadSheddingSlot.Release();
         await bridged.WaitAsync(blocker, timeout, stop.Token);
         cancellationToken.ThrowIfCancellationRequested();
         if (lifetime.Draining.IsCancellationRequested)
@@ -186,14 +186,14 @@ internal sealed class ContenderWaits(
 }
 
 /// <summary>Renews and releases a lease on a bridged lock that has not been returned to its client yet.</summary>
-internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseTable leaseTable, CommitPipelines pipelines)
+internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseExpiryTable expiryTable, CommitPipelines pipelines)
 {
     internal static StoreUnavailableException Lost() => new("The request lost its position in the queue of waiters.");
 
-    internal int VersionOf(LeaseRequest request) => leaseTable.Known(request.Lease.Path)?.Version ?? 0;
+    internal int VersionOf(LeaseRequest request) => expiryTable.Known(request.LeaseId.Path)?.Version ?? 0;
 
     internal Task<LeaseGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
-        renewer.RenewAsync(request.Lease, terms.WithRecord(record, request.Lease), pipelines.NewDeadline(), CancellationToken.None);
+        renewer.RenewAsync(request.LeaseId, terms.WithRecord(record, request.LeaseId), pipelines.NewDeadline(), CancellationToken.None);
 
     /// <summary>
     /// Releases the lease, unless its idempotency record was written: a retry may then have returned the lease to the client. The record is
@@ -201,5 +201,5 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     /// renewal, so it fails if the record was written.
     /// </summary>
     internal Task ReleaseAsync(LeaseRequest request, int version) =>
-        terminator.EndAsync(request.Lease, new LeaseEnd(request.Node, Version: version), pipelines.NewDeadline());
+        terminator.EndAsync(request.LeaseId, new HolderRemoval(request.Node, Version: version), pipelines.NewDeadline());
 }

@@ -29,7 +29,7 @@ namespace LockService.Recipes.Preview.Bridges;
 /// <para>Source: the lock and shared lock recipes in ZooKeeper's documentation, with the znode names of Curator and kazoo.</para>
 /// </remarks>
 internal sealed class BridgedLock(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines,
     TimeProvider clock,
@@ -77,7 +77,10 @@ internal sealed class BridgedLock(
                 throw new StoreUnavailableException($"ZooKeeper rejected a znode for the Curator or kazoo lock: {result.Error}.");
             }
 
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline);
+            await store.RunWithRetriesAsync(
+                (client, token) => ZnodeCreator.EnsureAsync(client, _path, default, token, CreateMode.Container),
+                deadline
+            );
         }
     }
 
@@ -103,7 +106,7 @@ internal sealed class BridgedLock(
     /// <summary>Waits until a contender is deleted or the timeout elapses.</summary>
     internal async Task WaitAsync(Contender blocker, TimeSpan time, CancellationToken stop)
     {
-        Watched<Stat?> seen = await store.ReadAsync(
+        Watched<Stat?> seen = await store.RunWithRetriesAsync(
             (client, token) => client.WatchExistsAsync($"{_path}/{blocker.Name}", token),
             pipelines.NewDeadline()
         );
@@ -127,24 +130,24 @@ internal sealed class BridgedLock(
     )
     {
         Contender[] all = await ListAsync(cancellationToken);
-        NodeData?[] nodes = await store.ReadAsync(
+        NodeData?[] nodes = await store.RunWithRetriesAsync(
             (client, token) =>
                 reads.GetDataAsync(client, [.. all.Take(MaxDescribed).Select(other => $"{_path}/{other.Name}")], latest: false, token),
             cancellationToken
         );
         var leased = leases.Zip(state.Holders).ToDictionary(pair => Contender.IdOf(pair.First), pair => pair.Second);
-        List<LeaseHolder> holders = [];
-        List<LeaseHolder> waiting = [];
+        List<HolderSummary> holders = [];
+        List<HolderSummary> waiting = [];
         foreach ((Contender contender, NodeData? node) in all.Zip(nodes))
         {
             // A contender belongs to one of our leases, or to a bridged client if it is ephemeral. Any other contender is kept for a lock
             // delay after its lease has ended, and is not shown.
-            leased.Remove(contender.Id, out LeaseHolder? holder);
+            leased.Remove(contender.Id, out HolderSummary? holder);
             if (holder is null && node is { Stat.EphemeralOwner: not 0 })
             {
                 string owner = Encoding.UTF8.GetString(node.Data.Span);
                 var since = DateTimeOffset.FromUnixTimeMilliseconds(node.Stat.CreatedAt);
-                holder = new LeaseHolder(owner, contender.Mode, FencingToken: 0, since, Remaining: null, s_noMetadata);
+                holder = new HolderSummary(owner, contender.Mode, FencingToken: 0, since, Remaining: null, s_noMetadata);
             }
 
             if (holder is not null)
@@ -163,7 +166,7 @@ internal sealed class BridgedLock(
             [
                 .. waiting.Select(
                     (other, i) =>
-                        new LeaseWaiter(i + 1, other.Owner, other.Mode, now > other.AcquiredAt ? now - other.AcquiredAt : TimeSpan.Zero)
+                        new WaiterSummary(i + 1, other.Owner, other.Mode, now > other.AcquiredAt ? now - other.AcquiredAt : TimeSpan.Zero)
                 ),
                 .. state.Waiters.Select(waiter => waiter with { Position = waiter.Position + waiting.Count }),
             ],
@@ -179,7 +182,7 @@ internal sealed class BridgedLock(
     /// <returns>False if the contender no longer exists, because the lease has ended.</returns>
     private async Task<bool> RecreateAsync(string contender, string owner, Deadline deadline)
     {
-        DirectoryListing? listing = await store.ReadAsync(
+        DirectoryListing? listing = await store.RunWithRetriesAsync(
             (client, token) => reads.ListAsync(client, _path, latest: false, token),
             deadline
         );
@@ -197,7 +200,7 @@ internal sealed class BridgedLock(
     /// <summary>Lists all contenders in queue order. The read is linearizable.</summary>
     private async Task<Contender[]> ListAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await store.ReadAsync(
+        IReadOnlyList<string> names = await store.RunWithRetriesAsync(
             (client, token) => reads.GetNamesAsync(client, _path, token),
             cancellationToken
         );

@@ -11,7 +11,7 @@ namespace LockService.Recipes.Preview.Bridges;
 /// other. <see cref="PreviewOptions.Bridges"/> configures these pairs.
 /// </summary>
 internal sealed class BridgedLocks(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines,
     PreviewOptions options,

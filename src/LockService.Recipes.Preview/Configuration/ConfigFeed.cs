@@ -33,7 +33,7 @@ internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory
             return;
         }
 
-        if (ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) is not { } document)
+        if (ConfigFormat.Instance.TryParse(nodes.GetValueOrDefault(name)) is not { } document)
         {
             // An unreadable key has not been removed, so subscribers keep its last value.
             return;

@@ -7,7 +7,7 @@ using LockService.Store.Requests;
 namespace LockService.Recipes.Preview.Configuration;
 
 /// <summary>Reads configuration keys and their bodies, and enlists keys in transactions. Thread-safe.</summary>
-internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies bodies, StoreReader store, TimeProvider clock)
+internal sealed class ConfigStore(DocumentRepositories repositories, ConfigBodies bodies, StoreClient store, TimeProvider clock)
 {
     /// <summary>How often a read is attempted when concurrent writes keep deleting the body that it is about to fetch.</summary>
     internal const int MaxReadAttempts = 5;
@@ -15,7 +15,7 @@ internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies 
     /// <summary>A page of a list ends early once its bodies exceed this many bytes.</summary>
     private const long MaxPageBytes = 4 * 1024 * 1024;
 
-    internal DocumentDirectory<ConfigKey?, StoredVersion> Documents { get; } = directories.GetOrAdd(ConfigKind.Instance);
+    internal DocumentRepository<ConfigKey?, StoredVersion> Documents { get; } = repositories.GetOrAdd(ConfigFormat.Instance);
 
     internal static ConfigState? StateOf(string key, DocumentNode<ConfigKey?> document) =>
         document.Content is { } content ? StateOf(key, content.Newest, document.Zxid!.Value) : null;
@@ -40,7 +40,7 @@ internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies 
     /// <summary>Lists a consistent snapshot of keys, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="withBodies">Whether to include the bodies. The page then ends early at 4 MiB.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
@@ -54,7 +54,7 @@ internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies 
     {
         for (int attempt = 0; attempt < MaxReadAttempts; attempt++)
         {
-            var page = await Documents.ListSnapshotAsync(new ListPage(prefix, after, limit), withRemoved: false, cancellationToken);
+            var page = await Documents.ListSnapshotAsync(new PageRequest(prefix, after, limit), withRemoved: false, cancellationToken);
             (var items, string? next) = page;
             if (!withBodies)
             {

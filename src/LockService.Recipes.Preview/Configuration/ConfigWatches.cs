@@ -104,7 +104,7 @@ internal sealed class ConfigWatches(
         for (string? after = ""; after is not null; )
         {
             (var items, after) = await keys.Documents.ListSnapshotAsync(
-                new ListPage(prefix, after, ListPage.MaxLimit),
+                new PageRequest(prefix, after, PageRequest.MaxLimit),
                 withRemoved: true,
                 cancellationToken
             );

@@ -162,7 +162,7 @@ internal sealed class ConfigurationRecipe(
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The key, without its body if the caller knows its tag; null if the key or version does not exist.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode contains data that this version cannot read.</exception>
+    /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public async Task<ConfigValue?> GetAsync(
@@ -203,7 +203,7 @@ internal sealed class ConfigurationRecipe(
 
     /// <summary>Lists the retained versions of a key, newest first; null if the key does not exist.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode contains data that this version cannot read.</exception>
+    /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read.</exception>
     public async Task<IReadOnlyList<ConfigState>?> ListVersionsAsync(string key, CancellationToken cancellationToken)
     {
         DocumentNode<ConfigKey?> current = await keys.Documents.GetAsync(key, cancellationToken);
@@ -246,7 +246,7 @@ internal sealed class ConfigurationRecipe(
         StateCondition condition
     )
     {
-        if (holder is not null && !holder.IsHeld())
+        if (holder is not null && !holder.TryRequireHeld())
         {
             throw new LeaseEndedException();
         }
@@ -288,7 +288,7 @@ internal sealed class ConfigurationRecipe(
         );
 
     private LeaseParticipant EnlistLease(string leaseId) =>
-        terminator.Enlist(Lease.Parse(options.Root, leaseId) ?? throw new LeaseEndedException());
+        terminator.Enlist(LeaseId.Parse(options.Root, leaseId) ?? throw new LeaseEndedException());
 
     /// <summary>The decision on a rollback. <paramref name="Newest"/> is null if the rollback is rejected.</summary>
     private readonly record struct RollBack(bool ConditionHolds, StoredVersion? Newest);

@@ -16,9 +16,9 @@ namespace LockService.Recipes.Preview.Groups;
 /// </summary>
 internal sealed class AssignmentDispatcher(
     GroupReader groupReader,
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     IdempotentRequests idempotency,
-    StoreReader store,
+    StoreClient store,
     CommitPipelines pipelines,
     TransactionRunner transactions,
     BackgroundWork background,
@@ -32,7 +32,7 @@ internal sealed class AssignmentDispatcher(
     private readonly ConcurrentDictionary<string, AssignmentWriter> _writers = new();
 
     /// <inheritdoc cref="GroupRecipe.AssignAsync"/>
-    internal Task<AssignmentResult> AssignAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
+    internal Task<AssignmentResult> AssignAsync(LeaseId leaseId, AssignmentOptions options, CancellationToken cancellationToken) =>
         idempotency.RunAsync(
             options.Key,
             async (record, deadline) =>
@@ -43,9 +43,9 @@ internal sealed class AssignmentDispatcher(
                     return new AssignmentResult.Ended();
                 }
 
-                return await LongPollAsync(lease, options, cancellationToken);
+                return await LongPollAsync(leaseId, options, cancellationToken);
             },
-            async (_, _) => (await LongPollAsync(lease, options, cancellationToken), true)
+            async (_, _) => (await LongPollAsync(leaseId, options, cancellationToken), true)
         );
 
     /// <summary>
@@ -66,23 +66,23 @@ internal sealed class AssignmentDispatcher(
         return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
     }
 
-    private Task<AssignmentResult> LongPollAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
+    private Task<AssignmentResult> LongPollAsync(LeaseId leaseId, AssignmentOptions options, CancellationToken cancellationToken) =>
         feeds.WaitUntilAsync(
-            lease.Resource.Path,
-            () => new MemberFeed(leaseTable, lease.Resource) { ReportsAssignmentChanges = true },
-            token => AssignOnceAsync(lease, options, token),
+            leaseId.Resource.Path,
+            () => new MemberFeed(expiryTable, leaseId.Resource) { ReportsAssignmentChanges = true },
+            token => AssignOnceAsync(leaseId, options, token),
             result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
             options.Wait,
             cancellationToken
         );
 
-    private async Task<AssignmentResult> AssignOnceAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken)
+    private async Task<AssignmentResult> AssignOnceAsync(LeaseId leaseId, AssignmentOptions options, CancellationToken cancellationToken)
     {
-        AssignmentWriter writer = WriterOf(lease.Resource);
-        MemberAssignment? caller = writer.FindCachedCaller(lease.Node);
+        AssignmentWriter writer = WriterOf(leaseId.Resource);
+        MemberAssignment? caller = writer.FindCachedCaller(leaseId.Node);
         if (caller is null)
         {
-            caller = await ReadCallerAsync(lease, cancellationToken);
+            caller = await ReadCallerAsync(leaseId, cancellationToken);
         }
 
         if (caller is null)
@@ -97,9 +97,9 @@ internal sealed class AssignmentDispatcher(
     }
 
     /// <summary>Reads the name and weight of the member that holds a lease; null if the lease has ended.</summary>
-    private async Task<MemberAssignment?> ReadCallerAsync(Lease lease, CancellationToken cancellationToken)
+    private async Task<MemberAssignment?> ReadCallerAsync(LeaseId leaseId, CancellationToken cancellationToken)
     {
-        (string, MemberRecord)? member = await groupReader.FindMemberAsync(lease, cancellationToken);
+        (string, MemberRecord)? member = await groupReader.FindMemberAsync(leaseId, cancellationToken);
         if (member is not var (name, record))
         {
             return null;
@@ -108,7 +108,7 @@ internal sealed class AssignmentDispatcher(
         return new MemberAssignment
         {
             Member = name,
-            Lease = lease.Node,
+            Lease = leaseId.Node,
             Weight = record.Weight,
         };
     }

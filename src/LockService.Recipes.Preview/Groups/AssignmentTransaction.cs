@@ -23,7 +23,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// <param name="requests">The batch. Rejected requests are completed and removed; the writer completes the others.</param>
 /// <param name="cached">The snapshot after the previous batch; null if there is none.</param>
 internal sealed class AssignmentTransaction(
-    StoreReader store,
+    StoreClient store,
     LeaseResource group,
     List<PendingAssignment> requests,
     AssignmentSnapshot? cached
@@ -45,7 +45,7 @@ internal sealed class AssignmentTransaction(
     {
         // A second load means that the write has conflicted. The group has then changed, so skip the cached snapshot and read it in full.
         bool isRetry = _writtenBytes is not null;
-        Snapshot = await store.ReadAsync((client, token) => ReadAsync(client, isRetry ? null : cached, token), deadline);
+        Snapshot = await store.RunWithRetriesAsync((client, token) => ReadAsync(client, isRetry ? null : cached, token), deadline);
     }
 
     /// <summary>Rejects the requests that have an ended lease or the wrong partition count, and applies the others in memory.</summary>
@@ -92,7 +92,7 @@ internal sealed class AssignmentTransaction(
     {
         byte[] data = [.. GroupListing.Mark, .. _next.ToBytes()];
         using AtomicWrite.ChargeScope charge = write.ChargeTo(requests[0].Account, QuotaClass.Existing);
-        write.Check(group.Child(requests[0].Caller.Lease), -1);
+        write.Check(group.ChildPath(requests[0].Caller.Lease), -1);
         write.SetData(group.Path, data, Snapshot.Stat.Version, Snapshot.Stat.DataLength);
         _writtenBytes = data.Length;
     }
@@ -131,7 +131,7 @@ internal sealed class AssignmentTransaction(
     {
         if (candidate is not null)
         {
-            Stat? latest = await StoreReader.GetLatestStatAsync(client, group.Path, cancellationToken);
+            Stat? latest = await StoreClient.GetLatestStatAsync(client, group.Path, cancellationToken);
             if (latest is { } stat && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid))
             {
                 return candidate;
@@ -146,7 +146,7 @@ internal sealed class AssignmentTransaction(
 
         if (!directory.Data.Span.StartsWith(GroupListing.Mark))
         {
-            throw WrongKindException.UnreadableRecord("a group");
+            throw UnreadableDataException.UnreadableRecord("a group");
         }
 
         ReadOnlyMemory<byte> json = directory.Data[GroupListing.Mark.Length..];

@@ -19,7 +19,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// <para>Threading: one batch runs at a time. Other threads only add requests and read the immutable cached snapshot.</para>
 /// </remarks>
 internal sealed class AssignmentWriter(
-    StoreReader store,
+    StoreClient store,
     TransactionRunner transactions,
     BackgroundWork background,
     TimeProvider clock,
@@ -60,7 +60,7 @@ internal sealed class AssignmentWriter(
         }
         catch (CoordinationException e) when (e.IsOverLimit())
         {
-            requests.Reject(e);
+            requests.FailOrIsolate(e);
             return;
         }
 

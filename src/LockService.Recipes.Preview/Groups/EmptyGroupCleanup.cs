@@ -9,7 +9,7 @@ namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Deletes the groups whose last member has left. Thread-safe.</summary>
 internal sealed class EmptyGroupCleanup(
-    StoreReader store,
+    StoreClient store,
     CommitPipelines pipelines,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
@@ -33,7 +33,10 @@ internal sealed class EmptyGroupCleanup(
             {
                 await Task.Delay(s_idleTime, clock, lifetime.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _scheduledGroups.TryRemove(group, out _);
-                Stat? current = await store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None);
+                Stat? current = await store.RunWithRetriesAsync(
+                    (client, token) => client.ExistsAsync(group, token),
+                    CancellationToken.None
+                );
                 if (current is { ChildCount: 0 })
                 {
                     await pipelines.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None);

@@ -11,15 +11,15 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>
-/// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseTable"/>, which tracks their expiry.
+/// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseExpiryTable"/>, which tracks their expiry.
 /// </summary>
 internal sealed class GroupReader(
     LeaseReader leaseReader,
-    LeaseTable leaseTable,
-    StoreReader store,
+    LeaseExpiryTable expiryTable,
+    StoreClient store,
     BatchedReads reads,
     DirectoryIndexes indexes,
-    UnreadableLog unreadable,
+    UnreadableDataLogger unreadable,
     CoordinationOptions options
 )
 {
@@ -62,51 +62,54 @@ internal sealed class GroupReader(
         return new GroupState(group.Name, listing.Generation, members)
         {
             IsDeleted = listing.Directory is null,
-            LeasePaths = [.. listing.Children.Where(node => Lease.IsNode(node)).Select(group.Child)],
+            LeasePaths = [.. listing.Children.Where(node => LeaseId.IsNodeName(node)).Select(group.ChildPath)],
         };
     }
 
     /// <summary>Reads the member that holds a lease; null if the lease has ended. The read is linearizable.</summary>
-    internal async Task<(string Name, MemberRecord Record)?> FindMemberAsync(Lease lease, CancellationToken cancellationToken)
+    internal async Task<(string Name, MemberRecord Record)?> FindMemberAsync(LeaseId leaseId, CancellationToken cancellationToken)
     {
-        if (await leaseReader.FindAsync(lease, cancellationToken) is not var (holder, _))
+        if (await leaseReader.FindAsync(leaseId, cancellationToken) is not var (holder, _))
         {
             return null;
         }
 
-        string path = lease.Resource.Child(MemberRecord.NodeOf(holder.Owner));
-        NodeData?[] nodes = await store.ReadAsync(
+        string path = leaseId.Resource.ChildPath(MemberRecord.NodeOf(holder.Owner));
+        NodeData?[] nodes = await store.RunWithRetriesAsync(
             (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
             cancellationToken
         );
-        return nodes[0] is { } node && MemberRecord.ParseOrThrow(node.Data) is { } record && record.Lease == lease.Node
+        return nodes[0] is { } node && MemberRecord.ParseOrThrow(node.Data) is { } record && record.Lease == leaseId.Node
             ? (holder.Owner, record)
             : null;
     }
 
     /// <summary>Reads the lease that a member znode names; null if there is no such member. The read is linearizable.</summary>
-    internal async Task<Lease?> FindLeaseAsync(LeaseResource group, string member, Deadline deadline)
+    internal async Task<LeaseId?> FindLeaseAsync(LeaseResource group, string member, Deadline deadline)
     {
-        string path = group.Child(MemberRecord.NodeOf(member));
-        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, [path], latest: true, token), deadline);
-        return nodes[0] is { } node ? new Lease(group, MemberRecord.ParseOrThrow(node.Data).Lease) : null;
+        string path = group.ChildPath(MemberRecord.NodeOf(member));
+        NodeData?[] nodes = await store.RunWithRetriesAsync(
+            (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
+            deadline
+        );
+        return nodes[0] is { } node ? new LeaseId(group, MemberRecord.ParseOrThrow(node.Data).Lease) : null;
     }
 
     /// <summary>Lists the groups that have members, sorted by name, each with its first 100 members.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<Page<GroupState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        var page = new ListPage(prefix, after, limit);
-        return store.ReadAsync(
+        var page = new PageRequest(prefix, after, limit);
+        return store.RunWithRetriesAsync(
             (client, token) =>
                 page.ReadAsync(
                     indexes,
                     client,
-                    LeaseResource.Parent(options.Root, LeaseKind.Group),
+                    LeaseResource.DirectoryOf(options.Root, LeaseKind.Group),
                     names => ReadNonEmptyAsync(client, names, page, token),
                     group => group.Name,
                     token
@@ -121,8 +124,8 @@ internal sealed class GroupReader(
         string path = new LeaseResource(options.Root, LeaseKind.Group, grant.Name).Path;
         try
         {
-            Stat? stat = await store.ReadAsync(
-                (client, token) => StoreReader.GetLatestStatAsync(client, path, token),
+            Stat? stat = await store.RunWithRetriesAsync(
+                (client, token) => StoreClient.GetLatestStatAsync(client, path, token),
                 CancellationToken.None
             );
             return stat is { } current
@@ -139,7 +142,7 @@ internal sealed class GroupReader(
     private async IAsyncEnumerable<GroupState> ReadNonEmptyAsync(
         ZooKeeperClient client,
         IEnumerable<string> names,
-        ListPage page,
+        PageRequest page,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
@@ -159,7 +162,7 @@ internal sealed class GroupReader(
             {
                 return await ReadAsync(client, group, MaxListedMembers, cancellationToken);
             }
-            catch (WrongKindException e)
+            catch (UnreadableDataException e)
             {
                 unreadable.Report(group.Path, e.Message);
                 page.AddUnreadable(name, e.Message);
@@ -178,7 +181,7 @@ internal sealed class GroupReader(
     {
         NodeData?[] nodes = await reads.GetDataAsync(
             client,
-            [.. names.Select(name => group.Child(MemberRecord.NodeOf(name)))],
+            [.. names.Select(name => group.ChildPath(MemberRecord.NodeOf(name)))],
             latest: false,
             cancellationToken
         );
@@ -191,7 +194,7 @@ internal sealed class GroupReader(
         ];
         NodeData?[] leases = await reads.GetDataAsync(
             client,
-            [.. members.Select(member => group.Child(member.Record.Lease))],
+            [.. members.Select(member => group.ChildPath(member.Record.Lease))],
             latest: false,
             cancellationToken
         );
@@ -201,14 +204,14 @@ internal sealed class GroupReader(
             {
                 LeaseRecord lease = LeaseRecord.ParseOrThrow(node.Data);
                 (string name, MemberRecord record) = members[i];
-                string path = group.Child(record.Lease);
-                leaseTable.Track(path, node, lease);
+                string path = group.ChildPath(record.Lease);
+                expiryTable.Track(path, node, lease);
                 yield return new GroupMember(
                     name,
                     GroupState.ToUtf8(record.Data),
                     record.Weight,
                     record.Since,
-                    leaseTable.Remaining(path) ?? lease.Lease
+                    expiryTable.Remaining(path) ?? lease.Duration
                 );
             }
         }

@@ -40,7 +40,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// follows the incremental rebalancing of Kafka's consumer groups (KIP-429 and KIP-848).</para>
 /// </remarks>
 internal sealed class GroupRecipe(
-    [FromKeyedServices("group")] Lessor leases,
+    [FromKeyedServices("group")] LeaseManager leaseManager,
     JoinRunner joins,
     GroupReader reader,
     GroupWatches watches,
@@ -79,8 +79,8 @@ internal sealed class GroupRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        LeaseResource group = leases.Resource(name);
-        LeaseGrant? grant = await leases.GrantAsync(options.Key, (record, deadline) =>
+        LeaseResource group = leaseManager.ResourceNamed(name);
+        LeaseGrant? grant = await leaseManager.GrantAsync(options.Key, (record, deadline) =>
             joins.RunAsync(group, options, record, deadline, cancellationToken)
         );
         return grant is null ? null : MemberLease.Of(grant, GroupListing.GenerationOf(grant.FencingToken, hasMembers: true));
@@ -104,27 +104,27 @@ internal sealed class GroupRecipe(
         CancellationToken cancellationToken
     )
     {
-        Lease? lease = leases.Find(name, leaseId);
+        LeaseId? parsedId = leaseManager.ParseId(name, leaseId);
         var terms = new RenewTerms(ttl);
-        if (lease is not null && data is { } newData)
+        if (parsedId is not null && data is { } newData)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(newData.Length, MaxDataBytes, nameof(data));
-            if (await reader.FindMemberAsync(lease, cancellationToken) is var (member, stored))
+            if (await reader.FindMemberAsync(parsedId, cancellationToken) is var (member, stored))
             {
                 terms = terms with
                 {
-                    ExtraOperations = write => stored.AddDataUpdate(write, lease.Resource, member, GroupState.ToText(newData)),
+                    ExtraOperations = write => stored.AddDataUpdate(write, parsedId.Resource, member, GroupState.ToText(newData)),
                 };
             }
             else
             {
-                lease = null;
+                parsedId = null;
             }
         }
 
         // A late duplicate of a renewal with data could overwrite newer data, so only that kind needs a record.
-        LeaseGrant? grant = await leases.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
-            leases.RenewAsync(lease, lease is null ? terms : terms.WithRecord(record, lease), cancellationToken)
+        LeaseGrant? grant = await leaseManager.GrantAsync(data is null ? null : key?.AsSingleWrite(), (record, _) =>
+            leaseManager.RenewAsync(parsedId, parsedId is null ? terms : terms.WithRecord(record, parsedId), cancellationToken)
         );
         if (grant is null)
         {
@@ -140,7 +140,7 @@ internal sealed class GroupRecipe(
     /// <param name="leaseId">The member's lease.</param>
     /// <returns>False if the lease has already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> LeaveAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
+    public Task<bool> LeaveAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>Removes a member by name, which revokes its lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
@@ -155,17 +155,17 @@ internal sealed class GroupRecipe(
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key)
     {
-        LeaseResource group = leases.Resource(name);
+        LeaseResource group = leaseManager.ResourceNamed(name);
         ResourceName.ThrowIfInvalid(member);
         Deadline deadline = pipelines.NewDeadline();
         int conflicts = 0;
-        Lease? lease = await reader.FindLeaseAsync(group, member, deadline);
+        LeaseId? leaseId = await reader.FindLeaseAsync(group, member, deadline);
         while (!deadline.HasPassed(clock))
         {
             // Call this even if the member was not found. The request may be a retry of a successful removal, and RevokeAsync then returns
             // the result that was recorded for its idempotency key.
-            bool isRemoved = await leases.RevokeAsync(lease, key);
-            if (isRemoved || lease is null)
+            bool isRemoved = await leaseManager.RevokeAsync(leaseId, key);
+            if (isRemoved || leaseId is null)
             {
                 return isRemoved;
             }
@@ -176,11 +176,11 @@ internal sealed class GroupRecipe(
                 await ConflictBackoff.WaitAsync(clock);
             }
 
-            Lease? current = await reader.FindLeaseAsync(group, member, deadline);
+            LeaseId? current = await reader.FindLeaseAsync(group, member, deadline);
 
             // The lease had already ended. If the member has rejoined, try again with its new lease. If the member znode still names the
             // ended lease, that lease was deleted directly in ZooKeeper, and there is nothing to release.
-            lease = current?.Node == lease.Node ? null : current;
+            leaseId = current?.Node == leaseId.Node ? null : current;
         }
 
         throw StoreUnavailableException.Overtaken();
@@ -195,7 +195,7 @@ internal sealed class GroupRecipe(
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public Task<GroupState> GetAsync(string name, GroupCondition condition, CancellationToken cancellationToken) =>
-        watches.GetAsync(leases.Resource(name), condition, cancellationToken);
+        watches.GetAsync(leaseManager.ResourceNamed(name), condition, cancellationToken);
 
     /// <summary>Releases the given partitions, rebalances the member, and returns its partitions. Does not renew the lease.</summary>
     /// <param name="name">The group.</param>
@@ -214,12 +214,12 @@ internal sealed class GroupRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        if (leases.Find(name, leaseId) is not { } lease)
+        if (leaseManager.ParseId(name, leaseId) is not { } parsedId)
         {
             return new AssignmentResult.Ended();
         }
 
-        return await assignments.AssignAsync(lease, options, cancellationToken);
+        return await assignments.AssignAsync(parsedId, options, cancellationToken);
     }
 
     /// <inheritdoc cref="GroupReader.ListAsync"/>
@@ -235,7 +235,7 @@ internal sealed class GroupRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public async Task<Subscription<GroupEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
-        await watches.ListenAsync(leases.Resource(name), lastEventId, cancellationToken);
+        await watches.ListenAsync(leaseManager.ResourceNamed(name), lastEventId, cancellationToken);
 }
 
 /// <summary>The parameters of a join request.</summary>

@@ -12,14 +12,16 @@ internal static class GroupRegistration
     {
         services.AddRecipe<GroupRecipe>();
         services.AddSingleton<GroupReader>();
-        services.AddSingleton<GroupStateReads>();
+        services.AddSingleton<GroupReadCoalescer>();
         services.AddSingleton<AssignmentDispatcher>();
         services.AddSingleton<GroupWatches>();
         services.AddSingleton<JoinRunner>();
         services.AddSingleton<JoinTracker>();
         services.AddSingleton<EmptyGroupCleanup>();
-        services.AddSingleton<MemberLeases>();
-        services.AddKeyedSingleton<ILeaseTerminator>(LeaseKind.Group.Name, (provider, _) => provider.GetRequiredService<MemberLeases>());
+        services.AddSingleton<MemberLeaseTerminator>();
+        services.AddKeyedSingleton<ILeaseTerminator>(LeaseKind.Group.Name, (provider, _) =>
+            provider.GetRequiredService<MemberLeaseTerminator>()
+        );
         services.AddSingleton<ILeaseScanner, MemberScanner>();
     }
 }

@@ -5,7 +5,12 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Long polls and event streams of a group's members. Thread-safe.</summary>
-internal sealed class GroupWatches(GroupStateReads stateReads, OverdueLeases overdue, LeaseTable leaseTable, FeedRegistry<GroupEvent> feeds)
+internal sealed class GroupWatches(
+    GroupReadCoalescer stateReads,
+    OverdueLeaseExpirer overdue,
+    LeaseExpiryTable expiryTable,
+    FeedRegistry<GroupEvent> feeds
+)
 {
     /// <inheritdoc cref="GroupRecipe.GetAsync"/>
     internal Task<GroupState> GetAsync(LeaseResource group, GroupCondition condition, CancellationToken cancellationToken)
@@ -13,7 +18,7 @@ internal sealed class GroupWatches(GroupStateReads stateReads, OverdueLeases ove
         ArgumentNullException.ThrowIfNull(condition);
         return feeds.WaitUntilAsync(
             group.Path,
-            () => new MemberFeed(leaseTable, group),
+            () => new MemberFeed(expiryTable, group),
             token => ReadAsync(group, token),
             condition.IsMetBy,
             condition.Wait,
@@ -26,7 +31,7 @@ internal sealed class GroupWatches(GroupStateReads stateReads, OverdueLeases ove
     {
         return await feeds.SubscribeAsync(
             group.Path,
-            () => new MemberFeed(leaseTable, group),
+            () => new MemberFeed(expiryTable, group),
             ReadSnapshotAsync,
             lastEventId,
             cancellationToken

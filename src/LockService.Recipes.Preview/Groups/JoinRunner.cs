@@ -12,17 +12,17 @@ using LockService.Store.Transactions;
 
 namespace LockService.Recipes.Preview.Groups;
 
-/// <summary>Commits a <see cref="GroupJoin"/> within the group's member limit, and returns its lease. Thread-safe.</summary>
+/// <summary>Commits a <see cref="JoinTransaction"/> within the group's member limit, and returns its lease. Thread-safe.</summary>
 internal sealed class JoinRunner(
     TransactionRunner transactions,
     JoinTracker tracker,
-    StoreReader store,
+    StoreClient store,
     LeaseBindingsReader boundKeys,
     InstanceLifetime lifetime,
     TimeProvider clock
 )
 {
-    private readonly ConcurrentJoins _concurrentJoins = new();
+    private readonly JoinLimiter _joinLimiter = new();
 
     /// <returns>Null if the idempotency record could not be created.</returns>
     /// <exception cref="GroupFullException">The group has reached its limit of members.</exception>
@@ -45,22 +45,22 @@ internal sealed class JoinRunner(
             Since = clock.GetUtcNow(),
             Instance = lifetime.Id,
         };
-        var join = new GroupJoin(store, boundKeys, tracker, clock, group, options, leaseRecord);
+        var join = new JoinTransaction(store, boundKeys, tracker, clock, group, options, leaseRecord);
         CommitResult? written = null;
-        _concurrentJoins.Begin(group.Path);
+        _joinLimiter.Begin(group.Path);
         try
         {
             written = await transactions.RunAsync(
                 [join],
                 Decide,
-                write => record?.AddTo(write, Lease.ToOutcome(join.Lease.Id)),
+                write => record?.AddTo(write, LeaseId.ToOutcome(join.Lease.Text)),
                 deadline,
                 cancellationToken
             );
         }
         finally
         {
-            _concurrentJoins.End(group.Path, join.HasReserved, written?.Zxid);
+            _joinLimiter.End(group.Path, join.HasReserved, written?.Zxid);
         }
 
         if (written is null)
@@ -82,24 +82,31 @@ internal sealed class JoinRunner(
         bool Decide()
         {
             cancellationToken.ThrowIfCancellationRequested();
-            join.Admit(_concurrentJoins);
+            join.Admit(_joinLimiter);
             return true;
         }
     }
 }
 
 /// <summary>Reports committed joins to the expiry tracking and the metrics.</summary>
-internal sealed class JoinTracker(LeaseTable leaseTable, LeaseMetrics metrics, TimeProvider clock)
+internal sealed class JoinTracker(LeaseExpiryTable expiryTable, LeaseMetrics metrics, TimeProvider clock)
 {
-    internal void OnCommitted(GroupJoin join, CommitResult written)
+    internal void OnCommitted(JoinTransaction join, CommitResult written)
     {
         if (join.OldLease is { } oldLease)
         {
-            metrics.Ended(join.Resource, new LeaseEnd("", LeaseEventType.Revoked), leaseTable.Forget(oldLease));
+            metrics.RecordEnd(join.Resource, new HolderRemoval("", LeaseEventType.Revoked), expiryTable.Forget(oldLease));
         }
 
-        var held = new HeldLease(join.Record, written.Zxid);
-        leaseTable.Observe(join.Lease.Path, 0, join.Record.Lease, LeaseType.Resource, held, clock.GetElapsedTime(join.SentAt));
-        metrics.Granted(join.Resource, clock.GetElapsedTime(join.ArrivedAt));
+        var held = new RecordWithToken(join.Record, written.Zxid);
+        expiryTable.TrackVersion(
+            join.Lease.Path,
+            0,
+            join.Record.Duration,
+            ExpiryCategory.Resource,
+            held,
+            clock.GetElapsedTime(join.SentAt)
+        );
+        metrics.RecordGrant(join.Resource, clock.GetElapsedTime(join.ArrivedAt));
     }
 }

@@ -12,7 +12,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// Turns changes of a group's member znodes into <see cref="GroupEvent"/>s. Lease znodes are ignored, because they change with every
 /// renewal and are replaced by a rejoin. Not thread-safe; the base class serializes calls.
 /// </summary>
-internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : Feed<GroupEvent>(group.Path)
+internal sealed class MemberFeed(LeaseExpiryTable expiryTable, LeaseResource group) : Feed<GroupEvent>(group.Path)
 {
     /// <summary>The published state of each member, by the name of its member znode.</summary>
     private readonly Dictionary<string, (MemberRecord Record, long Zxid)> _members = [];
@@ -84,7 +84,7 @@ internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : F
             {
                 bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) previous);
                 _members[name] = (record, node.Stat.ModifiedZxid);
-                leaseTable.Prioritize(group.Child(record.Lease));
+                expiryTable.Prioritize(group.ChildPath(record.Lease));
                 if (previous.Zxid != node.Stat.ModifiedZxid)
                 {
                     Publish(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
@@ -99,14 +99,14 @@ internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : F
     }
 
     /// <summary>
-    /// Tells the <see cref="LeaseTable"/> that clients are still watching the members' leases. If many leases expire at once, this instance
-    /// ends these leases first, so subscribers learn of an expiry promptly.
+    /// Tells the <see cref="LeaseExpiryTable"/> that clients are still watching the members' leases. If many leases expire at once, this
+    /// instance ends these leases first, so subscribers learn of an expiry promptly.
     /// </summary>
     protected override void OnTick()
     {
         foreach ((MemberRecord record, _) in _members.Values)
         {
-            leaseTable.Prioritize(group.Child(record.Lease));
+            expiryTable.Prioritize(group.ChildPath(record.Lease));
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class MemberFeed(LeaseTable leaseTable, LeaseResource group) : F
             GroupState.ToUtf8(record.Data),
             record.Weight,
             record.Since,
-            leaseTable.Remaining(group.Child(record.Lease)) ?? TimeSpan.Zero
+            expiryTable.Remaining(group.ChildPath(record.Lease)) ?? TimeSpan.Zero
         );
 
     private void Publish(GroupEventType type, string node, MemberRecord record) =>

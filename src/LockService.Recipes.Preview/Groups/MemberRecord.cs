@@ -40,7 +40,7 @@ internal sealed record MemberRecord : StoredRecord
     /// </summary>
     internal void AddDataUpdate(AtomicWrite write, LeaseResource group, string member, string data)
     {
-        string node = group.Child(NodeOf(member));
+        string node = group.ChildPath(NodeOf(member));
         using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Lease);
         write.Touch(node, (this with { Data = data }).ToBytes(), previousBytes: ToBytes().Length);
         write.Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);
@@ -51,9 +51,9 @@ internal sealed record MemberRecord : StoredRecord
     /// <returns>Null if the data is not a member record, for example because it was written directly in ZooKeeper.</returns>
     internal static MemberRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, MemberRecordJson.Default.MemberRecord);
 
-    /// <exception cref="WrongKindException">The data is not a member record.</exception>
+    /// <exception cref="UnreadableDataException">The data is not a member record.</exception>
     internal static MemberRecord ParseOrThrow(ReadOnlyMemory<byte> data) =>
-        Parse(data) ?? throw WrongKindException.UnreadableRecord("a group member");
+        Parse(data) ?? throw UnreadableDataException.UnreadableRecord("a group member");
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

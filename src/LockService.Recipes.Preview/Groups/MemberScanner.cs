@@ -9,11 +9,11 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Finds the leases of members among the children of their groups.</summary>
-internal sealed class MemberScanner(LeaseZnodeReader znodes, StoreReader store, CoordinationOptions options) : ILeaseScanner
+internal sealed class MemberScanner(LeaseZnodeReader znodes, StoreClient store, CoordinationOptions options) : ILeaseScanner
 {
     private const int ListedAtOnce = 256;
 
-    private readonly string _parent = LeaseResource.Parent(options.Root, LeaseKind.Group);
+    private readonly string _parent = LeaseResource.DirectoryOf(options.Root, LeaseKind.Group);
 
     public LeaseKind Kind => LeaseKind.Group;
 
@@ -21,14 +21,15 @@ internal sealed class MemberScanner(LeaseZnodeReader znodes, StoreReader store, 
     {
         foreach (string[] names in nodes.Chunk(ListedAtOnce))
         {
-            ReadBatchResult listed = await store.ReadAsync(
+            ReadBatchResult listed = await store.RunWithRetriesAsync(
                 (client, token) =>
                     client.ReadAsync(names.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token),
                 cancellationToken
             );
-            await znodes.ObserveAsync(
+            await znodes.StartTrackingAsync(
                 names.SelectMany(
-                    (name, i) => (listed.Children(i) ?? []).Where(node => Lease.IsNode(node)).Select(node => $"{_parent}/{name}/{node}")
+                    (name, i) =>
+                        (listed.Children(i) ?? []).Where(node => LeaseId.IsNodeName(node)).Select(node => $"{_parent}/{name}/{node}")
                 ),
                 repairsMissing: false,
                 cancellationToken

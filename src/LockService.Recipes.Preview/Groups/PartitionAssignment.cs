@@ -37,12 +37,12 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<MemberAs
     private int[] Targets => _targets ??= ComputeTargets();
 
     /// <summary>Parses the output of <see cref="ToBytes"/>. Empty data yields <see cref="None"/>.</summary>
-    /// <exception cref="WrongKindException">The data is not an assignment.</exception>
+    /// <exception cref="UnreadableDataException">The data is not an assignment.</exception>
     internal static PartitionAssignment Parse(ReadOnlySpan<byte> data) =>
         data.IsEmpty
             ? None
             : StoredJson.Parse(data.ToArray(), PartitionAssignmentJson.Default.PartitionAssignment)
-                ?? throw WrongKindException.UnreadableRecord("a partition assignment");
+                ?? throw UnreadableDataException.UnreadableRecord("a partition assignment");
 
     internal byte[] ToBytes() => StoredJson.Serialize(this, PartitionAssignmentJson.Default.PartitionAssignment);
 

@@ -36,7 +36,7 @@ namespace LockService.Recipes.Preview.Once;
 /// 2013).</para>
 /// </remarks>
 internal sealed class OnceRecipe(
-    [FromKeyedServices("once")] Lessor leases,
+    [FromKeyedServices("once")] LeaseManager leaseManager,
     ForceRelease forceRelease,
     OnceValues values,
     IdempotentRequests idempotency,
@@ -61,7 +61,7 @@ internal sealed class OnceRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        await sharedClock.KnownAsync(cancellationToken);
+        await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         DocumentNode<ComputedValue?> current = await values.Documents.GetAsync(key, cancellationToken);
         if (values.ReaderOf(current.Content) is { } known)
         {
@@ -69,7 +69,7 @@ internal sealed class OnceRecipe(
         }
 
         AcquireOptions withoutWait = options with { Wait = TimeSpan.Zero };
-        AcquireResult result = await leases.AcquireAsync(key, withoutWait, cancellationToken);
+        AcquireResult result = await leaseManager.AcquireAsync(key, withoutWait, cancellationToken);
         if (result is AcquireResult.Held && options.Wait > TimeSpan.Zero)
         {
             return await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken);
@@ -99,18 +99,18 @@ internal sealed class OnceRecipe(
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl, TimeSpan.FromMilliseconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl, LongestTtl);
-        Lease? lease = leases.Find(key, leaseId);
-        await sharedClock.KnownAsync(cancellationToken);
+        LeaseId? parsedId = leaseManager.ParseId(key, leaseId);
+        await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         return await idempotency.RunAsync(
             request,
             async (record, deadline) =>
             {
-                if (lease is null)
+                if (parsedId is null)
                 {
                     return false;
                 }
 
-                return await values.PublishAsync(lease, value, ttl, record, deadline);
+                return await values.PublishAsync(parsedId, value, ttl, record, deadline);
             },
             _ => true
         );
@@ -119,11 +119,11 @@ internal sealed class OnceRecipe(
     /// <summary>Renews the loader's lease.</summary>
     /// <inheritdoc cref="LockRecipe.RenewAsync"/>
     public Task<LeaseGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
-        leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        leaseManager.RenewAsync(leaseManager.ParseId(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases the loader's lease without publishing a value. The next waiter becomes the loader.</summary>
     /// <inheritdoc cref="LockRecipe.ReleaseAsync"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>Deletes the value and revokes the lease of any current loader, whose result may be based on outdated input.</summary>
     /// <param name="key">The name of the value.</param>
@@ -133,7 +133,7 @@ internal sealed class OnceRecipe(
     public Task RemoveAsync(string key, ForceReleaseOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        LeaseResource resource = leases.Resource(key);
+        LeaseResource resource = leaseManager.ResourceNamed(key);
         cancellationToken.ThrowIfCancellationRequested();
         return idempotency.RunAsync(
             options.Key,
@@ -160,7 +160,7 @@ internal sealed class OnceRecipe(
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bool isAnswered = false;
-        Task<AcquireResult> acquiring = leases.AcquireAsync(key, options with { IsAnswered = () => isAnswered }, either.Token);
+        Task<AcquireResult> acquiring = leaseManager.AcquireAsync(key, options with { IsAnswered = () => isAnswered }, either.Token);
         Task<OnceResult> value = values.WaitForValueAsync(key, after, either.Token);
         Task first = await Task.WhenAny(acquiring, value);
         if (first == value && value.IsCompletedSuccessfully)
@@ -240,7 +240,8 @@ internal sealed class OnceRecipe(
     }
 
     /// <summary>Releases, in the background, a lease that is not returned to any client.</summary>
-    private void ReleaseInBackground(LeaseGrant grant) => cleanups.Run(() => leases.ReleaseAsync(leases.Find(grant.LeaseId)));
+    private void ReleaseInBackground(LeaseGrant grant) =>
+        cleanups.Run(() => leaseManager.ReleaseAsync(leaseManager.ParseId(grant.LeaseId)));
 }
 
 /// <summary>

@@ -23,7 +23,7 @@ internal sealed class OnceValues
     private readonly FeedRegistry<DocumentEvent> _feeds;
 
     public OnceValues(
-        DocumentDirectories directories,
+        DocumentRepositories repositories,
         StoreQuotas quotas,
         LeaseStore leaseStore,
         LeaseTerminator terminator,
@@ -37,11 +37,11 @@ internal sealed class OnceValues
         _transactions = transactions;
         _sharedClock = sharedClock;
         _feeds = feeds;
-        Documents = directories.GetOrAdd(ValueKind.Instance);
+        Documents = repositories.GetOrAdd(OnceValueFormat.Instance);
         quotas.RegisterCleanup(Documents.Path, Documents.ReclaimAsync);
     }
 
-    internal DocumentDirectory<ComputedValue?, CounterOutcome> Documents { get; }
+    internal DocumentRepository<ComputedValue?, CounterOutcome> Documents { get; }
 
     /// <summary>Returns the result for a reader; null if the value is missing or stale.</summary>
     internal OnceResult.Reader? ReaderOf(ComputedValue? value)
@@ -72,16 +72,16 @@ internal sealed class OnceValues
 
     /// <returns>False if nothing was written, for example because the loader's lease has ended.</returns>
     internal async Task<bool> PublishAsync(
-        Lease lease,
+        LeaseId leaseId,
         ReadOnlyMemory<byte> value,
         TimeSpan ttl,
         IdempotencyRecord? record,
         Deadline deadline
     )
     {
-        DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(lease.Resource.Name);
-        DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(lease.Resource.Name);
-        var loader = _terminator.Enlist(lease, loaderLock);
+        DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(leaseId.Resource.Name);
+        DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(leaseId.Resource.Name);
+        var loader = _terminator.Enlist(leaseId, loaderLock);
         var computed = new ComputedValue(value, _sharedClock.Latest, (long)ttl.TotalMilliseconds);
         CommitResult? written = await _transactions.RunAsync(
             [document, loaderLock, loader],
@@ -109,7 +109,7 @@ internal sealed class OnceValues
                 LeaseDocument before = loaderLock.Current.Content ?? LeaseDocument.Empty;
                 bool hadValue = document.Apply(current => new(current.Content is not null, null, default)).IsEffective;
                 bool hadLoader = loaderLock
-                    .Apply(_ => new(before.Holders.Length > 0, ForceRelease.EndHolders(before).Advance(), true))
+                    .Apply(_ => new(before.Holders.Length > 0, ForceRelease.EndHolders(before).GrantToNextWaiters(), true))
                     .IsEffective;
 
                 // The record is written even if there was nothing to remove, so that a retry cannot remove a later value.

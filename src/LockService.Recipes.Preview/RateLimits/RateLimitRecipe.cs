@@ -14,7 +14,8 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// </summary>
 /// <remarks>
 /// <code>
-/// &lt;root&gt;/rate-limits/&lt;name&gt;   persistent; data = <see cref="RateLimit"/> (see <see cref="RateLimitKind"/>); absent if idle
+/// &lt;root&gt;/rate-limits/&lt;name&gt;   persistent; data = <see cref="StoredRateLimit"/> (see <see cref="RateLimitFormat"/>); absent if
+/// idle
 /// &lt;root&gt;/refunded             created and deleted in one transaction, to notify waiters of a refund
 /// </code>
 /// <list type="number">
@@ -40,13 +41,13 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// </remarks>
 internal sealed class RateLimitRecipe
 {
-    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents;
+    private readonly DocumentRepository<StoredRateLimit?, TakeOutcome> _documents;
     private readonly TokenWaits _waits;
     private readonly SharedClock _sharedClock;
 
-    public RateLimitRecipe(DocumentDirectories directories, TokenWaits waits, StoreQuotas quotas, SharedClock sharedClock)
+    public RateLimitRecipe(DocumentRepositories repositories, TokenWaits waits, StoreQuotas quotas, SharedClock sharedClock)
     {
-        _documents = directories.GetOrAdd(RateLimitKind.Instance);
+        _documents = repositories.GetOrAdd(RateLimitFormat.Instance);
         _waits = waits;
         _sharedClock = sharedClock;
         quotas.RegisterCleanup(_documents.Path, _documents.ReclaimAsync);
@@ -64,7 +65,7 @@ internal sealed class RateLimitRecipe
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         using RefundListener refunds = await _waits.ListenForRefundsAsync(options.Wait, cancellationToken);
-        await _sharedClock.KnownAsync(cancellationToken);
+        await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
 
         // If the client leaves while the write is in flight, its reservation must still be undone, which needs the write's outcome. So a
         // take that could reserve tokens is cancelled only until it is decided.
@@ -114,24 +115,24 @@ internal sealed class RateLimitRecipe
     /// <summary>Reads a limit under the parameters of the last successful take. The read is linearizable.</summary>
     /// <returns>Null if nothing was taken recently.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode does not contain a rate limit.</exception>
+    /// <exception cref="UnreadableDataException">The znode does not contain a rate limit.</exception>
     public async Task<RateLimitState?> GetAsync(string name, CancellationToken cancellationToken)
     {
-        await _sharedClock.KnownAsync(cancellationToken);
-        RateLimit? limit = (await _documents.GetAsync(name, cancellationToken)).Content;
+        await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
+        StoredRateLimit? limit = (await _documents.GetAsync(name, cancellationToken)).Content;
         return limit is null ? null : ToState(name, limit);
     }
 
     /// <summary>Lists the limits from which tokens were taken recently, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<RateLimitState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        await _sharedClock.KnownAsync(cancellationToken);
-        return (await _documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken)).Select(item =>
+        await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
+        return (await _documents.ListAsync(new PageRequest(prefix, after, limit), cancellationToken)).Select(item =>
             ToState(item.Name, item.Document.Content!)
         );
     }
@@ -145,30 +146,30 @@ internal sealed class RateLimitRecipe
     /// </summary>
     private async Task<bool> RefundAsync(
         string name,
-        Func<RateLimit, RateLimit?> refund,
+        Func<StoredRateLimit, StoredRateLimit?> refund,
         KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
-        await _sharedClock.KnownAsync(cancellationToken);
+        await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
         return await _documents.ChangeAsync(name, Apply, endsWrite: false, result => result.IsEffective, key, cancellationToken);
 
-        Decision<RateLimit?, TakeOutcome> Apply(DocumentNode<RateLimit?> document)
+        Decision<StoredRateLimit?, TakeOutcome> Apply(DocumentNode<StoredRateLimit?> document)
         {
             if (document.Content is not { } before)
             {
                 return default;
             }
 
-            RateLimit? after = refund(before);
+            StoredRateLimit? after = refund(before);
             return new(true, after, default) { ExtraOperations = after?.HasShiftedSince(before) == true ? _waits.AddRefundNotice : null };
         }
     }
 
-    private RateLimitState ToState(string name, RateLimit limit)
+    private RateLimitState ToState(string name, StoredRateLimit limit)
     {
         RateLimitPolicy policy = limit.Meters[0].Policy;
-        RateMeter meter = RateLimit.MeterFor(limit, policy, _sharedClock.Now);
+        RateMeter meter = StoredRateLimit.MeterFor(limit, policy, _sharedClock.Now);
         return new RateLimitState(
             name,
             policy.Limit,

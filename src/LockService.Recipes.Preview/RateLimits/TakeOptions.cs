@@ -53,22 +53,22 @@ public sealed record TakeOptions
     }
 
     /// <summary>Decides the take. It is effective if tokens were taken or reserved.</summary>
-    internal Decision<RateLimit?, TakeOutcome> ApplyTo(RateLimit? limit, long now)
+    internal Decision<StoredRateLimit?, TakeOutcome> ApplyTo(StoredRateLimit? limit, long now)
     {
-        RateMeter meter = RateLimit.MeterFor(limit, Policy, now);
+        RateMeter meter = StoredRateLimit.MeterFor(limit, Policy, now);
         long waitMs = meter.WaitFor(Cost);
         bool isTaken = Cost > 0 && waitMs <= Wait.TotalMilliseconds;
         if (isTaken)
         {
             meter = meter.Take(Cost);
-            limit = RateLimit.AfterTake(limit, meter, Cost, now);
+            limit = StoredRateLimit.AfterTake(limit, meter, Cost, now);
         }
 
         return new(isTaken, limit, new TakeOutcome(meter.Remaining, waitMs, meter.ResetMs, meter.At + waitMs, meter.ShiftMs));
     }
 
     /// <summary>Cancels the reservation of a waiter that has left, if possible. The meters of other policies stay charged.</summary>
-    internal Decision<RateLimit?, TakeOutcome> Undo(RateLimit? limit, TakeOutcome taken) =>
+    internal Decision<StoredRateLimit?, TakeOutcome> Undo(StoredRateLimit? limit, TakeOutcome taken) =>
         limit?.Find(Policy) is { } meter && meter.CancelReservation(Cost, taken.DueAtIn(meter)) is { } cancelled
             ? new(true, limit with { Meters = limit.Meters.Replace(meter, cancelled) }, default)
             : default;

@@ -23,7 +23,7 @@ internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long Re
     /// <param name="limit">The current state; null if the limit was deleted, which happens only when no reservation is left.</param>
     /// <param name="policy">The policy of the take.</param>
     /// <param name="now">The present, on the shared clock.</param>
-    internal TakeOutcome Refresh(RateLimit? limit, RateLimitPolicy policy, long now)
+    internal TakeOutcome Refresh(StoredRateLimit? limit, RateLimitPolicy policy, long now)
     {
         if (limit is null)
         {
@@ -37,7 +37,7 @@ internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long Re
 
         return this with
         {
-            Remaining = RateLimit.MeterFor(limit, policy, now).Remaining,
+            Remaining = StoredRateLimit.MeterFor(limit, policy, now).Remaining,
             DueAt = DueAtIn(meter),
             ShiftMs = meter.ShiftMs,
         };

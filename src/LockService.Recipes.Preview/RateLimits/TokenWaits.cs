@@ -10,7 +10,7 @@ namespace LockService.Recipes.Preview.RateLimits;
 
 /// <summary>Waits until reserved tokens are due, and shortens the wait when any instance refunds tokens. Thread-safe.</summary>
 internal sealed class TokenWaits(
-    DocumentDirectories directories,
+    DocumentRepositories repositories,
     FeedRegistry<DocumentEvent> feeds,
     SharedClock sharedClock,
     InstanceLifetime lifetime,
@@ -24,7 +24,7 @@ internal sealed class TokenWaits(
     /// </summary>
     private const long MaxExtraWaitMs = 100;
 
-    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents = directories.GetOrAdd(RateLimitKind.Instance);
+    private readonly DocumentRepository<StoredRateLimit?, TakeOutcome> _documents = repositories.GetOrAdd(RateLimitFormat.Instance);
     private readonly string _refundNoticePath = $"{options.Root}/refunded";
 
     /// <summary>Makes a write notify the waiters on all instances of a refund.</summary>
@@ -67,7 +67,7 @@ internal sealed class TokenWaits(
         long remainingMs = outcome.DueAt - sharedClock.Now;
         while (remainingMs > 0)
         {
-            WorkSlot.Release();
+            LoadSheddingSlot.Release();
             bool wasRefunded = mustRefresh;
             if (!wasRefunded)
             {
@@ -116,7 +116,7 @@ internal sealed class TokenWaits(
     {
         try
         {
-            DocumentNode<RateLimit?> document = await _documents.GetAsync(name, cancellationToken);
+            DocumentNode<StoredRateLimit?> document = await _documents.GetAsync(name, cancellationToken);
             return outcome.Refresh(document.Content, policy, sharedClock.Now);
         }
         catch (Exception e) when (e is StoreUnavailableException or OperationCanceledException)

@@ -14,10 +14,10 @@ namespace LockService.Recipes.Preview.Transactions;
 /// <summary>Adds the participants for leases, locks and elections to a transaction. Malformed lease ids get no participant.</summary>
 internal sealed class LeasePlanner(
     LeaseTerminator terminator,
-    MemberLeases members,
+    MemberLeaseTerminator members,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CoordinationOptions options
 )
@@ -26,38 +26,40 @@ internal sealed class LeasePlanner(
     /// Adds the leases that the transaction releases, with the documents (lists of holders and waiters) of the resources that they hold.
     /// Call this before <see cref="AddLease"/>, which adds a lease without its documents.
     /// </summary>
-    internal void AddReleases(TransactionParts parts, IEnumerable<string> leaseIds)
+    internal void AddReleases(ParticipantMap participants, IEnumerable<string> leaseIds)
     {
-        foreach (Lease lease in leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>())
+        foreach (LeaseId leaseId in leaseIds.Select(id => LeaseId.Parse(options.Root, id)).OfType<LeaseId>())
         {
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () =>
+            participants.GetOrAdd(ParticipantKind.Lease, leaseId.Path, () =>
             {
-                if (lease.Resource.Kind == LeaseKind.Group)
+                if (leaseId.Resource.Kind == LeaseKind.Group)
                 {
-                    return members.Enlist(lease);
+                    return members.Enlist(leaseId);
                 }
 
-                return terminator.Enlist(lease, AddDocument(lease.Resource));
+                return terminator.Enlist(leaseId, AddDocument(leaseId.Resource));
             });
         }
 
         DocumentParticipant<LeaseDocument?, bool> AddDocument(LeaseResource resource) =>
-            parts.GetOrAdd(PartKind.LeaseDocument, resource.Path, () => leaseStore.Of(resource.Kind).Documents.Enlist(resource.Name));
+            participants.GetOrAdd(ParticipantKind.LeaseDocument, resource.Path, () =>
+                leaseStore.Of(resource.Kind).Documents.Enlist(resource.Name)
+            );
     }
 
-    internal void AddLease(TransactionParts parts, string leaseId)
+    internal void AddLease(ParticipantMap participants, string leaseId)
     {
-        if (Lease.Parse(options.Root, leaseId) is { } lease)
+        if (LeaseId.Parse(options.Root, leaseId) is { } parsedId)
         {
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease));
+            participants.GetOrAdd(ParticipantKind.Lease, parsedId.Path, () => terminator.Enlist(parsedId));
         }
     }
 
-    internal void AddElection(TransactionParts parts, string name) =>
-        parts.GetOrAdd(PartKind.Election, name, () => new TermParticipant(leaseStore.Of(LeaseKind.Election)[name]));
+    internal void AddElection(ParticipantMap participants, string name) =>
+        participants.GetOrAdd(ParticipantKind.Election, name, () => new TermParticipant(leaseStore.Of(LeaseKind.Election)[name]));
 
-    internal void AddLock(TransactionParts parts, string name) =>
-        parts.GetOrAdd(PartKind.Lock, name, () =>
+    internal void AddLock(ParticipantMap participants, string name) =>
+        participants.GetOrAdd(ParticipantKind.Lock, name, () =>
             new LockParticipant(leaseStore, leaseReader, store, reads, leaseStore.Of(LeaseKind.Lock)[name])
         );
 }

@@ -18,86 +18,88 @@ internal sealed class TransactionPlanner(
 )
 {
     /// <summary>Plans a transaction. <paramref name="operations"/> must contain the operations of both branches.</summary>
-    internal TransactionParts Plan(IReadOnlyList<TransactionCondition> conditions, IReadOnlyList<TransactionOperation> operations)
+    internal ParticipantMap Plan(IReadOnlyList<TransactionCondition> conditions, IReadOnlyList<TransactionOperation> operations)
     {
-        var parts = new TransactionParts(options.Root, sharedClock);
-        leases.AddReleases(parts, operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId));
+        var participants = new ParticipantMap(options.Root, sharedClock);
+        leases.AddReleases(participants, operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId));
         foreach (TransactionOperation operation in operations)
         {
-            Add(parts, operation, operations);
+            Add(participants, operation, operations);
         }
 
         foreach (TransactionCondition condition in conditions)
         {
-            Add(parts, condition);
+            Add(participants, condition);
         }
 
-        return parts;
+        return participants;
     }
 
-    private void Add(TransactionParts parts, TransactionCondition condition)
+    private void Add(ParticipantMap participants, TransactionCondition condition)
     {
         switch (condition)
         {
             case TransactionCondition.Lease(var leaseId):
-                leases.AddLease(parts, leaseId);
+                leases.AddLease(participants, leaseId);
                 break;
             case TransactionCondition.Counter counter:
-                AddCounter(parts, counter.Name);
+                AddCounter(participants, counter.Name);
                 break;
             case TransactionCondition.Config config:
-                AddConfig(parts, config.Key);
+                AddConfig(participants, config.Key);
                 break;
             case TransactionCondition.Election election:
-                leases.AddElection(parts, election.Name);
+                leases.AddElection(participants, election.Name);
                 break;
         }
     }
 
-    private void Add(TransactionParts parts, TransactionOperation operation, IEnumerable<TransactionOperation> all)
+    private void Add(ParticipantMap participants, TransactionOperation operation, IEnumerable<TransactionOperation> all)
     {
         switch (operation)
         {
             case TransactionOperation.Increment increment:
-                AddCounter(parts, increment.Name);
+                AddCounter(participants, increment.Name);
                 break;
             case TransactionOperation.SetCounter set:
-                AddCounter(parts, set.Name);
+                AddCounter(participants, set.Name);
                 break;
             case TransactionOperation.Enqueue enqueue:
-                parts.GetOrAdd(PartKind.Enqueue, enqueue.Queue, () => queues.EnlistEnqueue(enqueue.Queue));
-                parts.Prepare(enqueue);
+                participants.GetOrAdd(ParticipantKind.Enqueue, enqueue.Queue, () => queues.EnlistEnqueue(enqueue.Queue));
+                participants.Prepare(enqueue);
                 break;
             case TransactionOperation.Ack ack:
                 IEnumerable<string> leaseIds = all.OfType<TransactionOperation.Ack>()
                     .Where(other => other.Queue == ack.Queue)
                     .SelectMany(other => other.LeaseIds);
-                parts.GetOrAdd(PartKind.Ack, ack.Queue, () => queues.EnlistAck(ack.Queue, [.. leaseIds]));
+                participants.GetOrAdd(ParticipantKind.Ack, ack.Queue, () => queues.EnlistAck(ack.Queue, [.. leaseIds]));
                 break;
             case TransactionOperation.PutConfig put:
-                AddConfig(parts, put.Key);
+                AddConfig(participants, put.Key);
                 if (put.Value.LeaseId is { } boundTo)
                 {
-                    leases.AddLease(parts, boundTo);
+                    leases.AddLease(participants, boundTo);
                 }
 
                 break;
             case TransactionOperation.DeleteConfig(var key):
-                AddConfig(parts, key);
+                AddConfig(participants, key);
                 break;
             case TransactionOperation.Read(ReadKind.Counter, var name):
-                AddCounter(parts, name);
+                AddCounter(participants, name);
                 break;
             case TransactionOperation.Read(ReadKind.Config, var name):
-                AddConfig(parts, name).IsBodyWanted = true;
+                AddConfig(participants, name).IsBodyWanted = true;
                 break;
             case TransactionOperation.Read(_, var name):
-                leases.AddLock(parts, name);
+                leases.AddLock(participants, name);
                 break;
         }
     }
 
-    private void AddCounter(TransactionParts parts, string name) => parts.GetOrAdd(PartKind.Counter, name, () => counters.Enlist(name));
+    private void AddCounter(ParticipantMap participants, string name) =>
+        participants.GetOrAdd(ParticipantKind.Counter, name, () => counters.Enlist(name));
 
-    private ConfigParticipant AddConfig(TransactionParts parts, string key) => parts.GetOrAdd(PartKind.Config, key, () => keys.Enlist(key));
+    private ConfigParticipant AddConfig(ParticipantMap participants, string key) =>
+        participants.GetOrAdd(ParticipantKind.Config, key, () => keys.Enlist(key));
 }

@@ -79,7 +79,7 @@ internal sealed class TransactionRecipe(
         TransactionOperation[] all = [.. then, .. otherwise];
         if (Array.Exists(all, operation => operation.NeedsSharedClock))
         {
-            await sharedClock.KnownAsync(cancellationToken);
+            await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         }
 
         if (conditions.Count == 0 && Array.TrueForAll(all, operation => operation is TransactionOperation.Read))
@@ -118,12 +118,12 @@ internal sealed class TransactionRecipe(
         Deadline deadline
     )
     {
-        TransactionParts parts = planner.Plan(conditions, [.. then, .. otherwise]);
+        ParticipantMap participants = planner.Plan(conditions, [.. then, .. otherwise]);
         int attempts;
         while (true)
         {
             attempts = 0;
-            (TransactionAnswer? last, CommitResult? written) = await transactions.RunAsync(parts.All, Decide, AddRecord, deadline);
+            (TransactionAnswer? last, CommitResult? written) = await transactions.RunAsync(participants.All, Decide, AddRecord, deadline);
             if (last is TransactionAnswer.Done done)
             {
                 return done with
@@ -150,11 +150,11 @@ internal sealed class TransactionRecipe(
             }
 
             // Evaluate every condition, even after one has failed, so that the write checks the versions of all their resources.
-            bool succeeded = conditions.Count(parts.Holds) == conditions.Count;
-            TransactionAnswer outcome = Apply(parts, succeeded, succeeded ? then : otherwise, isRecorded: record is not null);
+            bool succeeded = conditions.Count(participants.Holds) == conditions.Count;
+            TransactionAnswer outcome = Apply(participants, succeeded, succeeded ? then : otherwise, isRecorded: record is not null);
 
             // If no resource was used, there is nothing to write or to check.
-            return (outcome is TransactionAnswer.Done && parts.All.Any(part => part.IsUsed), outcome);
+            return (outcome is TransactionAnswer.Done && participants.All.Any(part => part.IsUsed), outcome);
         }
 
         void AddRecord(AtomicWrite write, TransactionAnswer? outcome)
@@ -169,7 +169,7 @@ internal sealed class TransactionRecipe(
 
     /// <summary>Applies the operations of the selected branch in memory, and stops at the first rejection.</summary>
     private static TransactionAnswer Apply(
-        TransactionParts parts,
+        ParticipantMap participants,
         bool succeeded,
         IReadOnlyList<TransactionOperation> branch,
         bool isRecorded
@@ -179,7 +179,7 @@ internal sealed class TransactionRecipe(
         long bytes = 0;
         foreach (TransactionOperation operation in branch)
         {
-            OperationResult result = parts.Apply(operation);
+            OperationResult result = participants.Apply(operation);
             bytes += operation.Bytes + ((result.Body?.Length ?? 0) * 4L / 3);
             if (isRecorded && bytes > MaxBytes)
             {
@@ -203,10 +203,10 @@ internal sealed class TransactionRecipe(
         var deadline = Deadline.After(options.StoreDeadline, clock);
         while (!deadline.HasPassed(clock))
         {
-            TransactionParts parts = planner.Plan([], reads);
+            ParticipantMap participants = planner.Plan([], reads);
             (OperationResult[] results, _) = await transactions.RunAsync(
-                parts.All,
-                () => (Commits: false, reads.Select(parts.Apply).ToArray()),
+                participants.All,
+                () => (Commits: false, reads.Select(participants.Apply).ToArray()),
                 (_, _) => { },
                 deadline
             );

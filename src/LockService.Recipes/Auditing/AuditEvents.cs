@@ -6,11 +6,11 @@ namespace LockService.Recipes.Auditing;
 /// </summary>
 internal sealed class AuditEvents
 {
-    internal event Action<EndedLease>? LeaseEnded;
+    internal event Action<LeaseAuditEvent>? LeaseEnded;
 
     internal event Action<DeadLetter>? MessageDied;
 
-    internal void Report(EndedLease lease) => LeaseEnded?.Invoke(lease);
+    internal void Report(LeaseAuditEvent lease) => LeaseEnded?.Invoke(lease);
 
     internal void Report(DeadLetter letter) => MessageDied?.Invoke(letter);
 }
@@ -20,21 +20,21 @@ internal sealed class AuditEvents
 /// <param name="Name">The resource's name.</param>
 /// <param name="Owner">The former holder.</param>
 /// <param name="FencingToken">The lease's fencing token.</param>
-/// <param name="Ending">How the lease ended.</param>
+/// <param name="Reason">How the lease ended.</param>
 /// <param name="GrantedAt">The time of the grant, on the wall clock of the granting instance.</param>
 /// <param name="EndZxid">The transaction that ended the lease. Fencing tokens are zxids too, so it orders the end among the grants.</param>
-internal readonly record struct EndedLease(
+internal readonly record struct LeaseAuditEvent(
     string Kind,
     string Name,
     string Owner,
     long FencingToken,
-    LeaseEnding Ending,
+    LeaseEndReason Reason,
     DateTimeOffset GrantedAt,
     long EndZxid
 );
 
 /// <summary>How a lease ended.</summary>
-internal enum LeaseEnding
+internal enum LeaseEndReason
 {
     Released,
     Expired,

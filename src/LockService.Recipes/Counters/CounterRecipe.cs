@@ -19,25 +19,25 @@ namespace LockService.Recipes.Counters;
 /// </code>
 /// <list type="number">
 /// <item>Take the counter's value and znode version from the cache or from ZooKeeper.</item>
-/// <item>Apply all increments that are pending on this instance, in order (<see cref="DocumentDirectory{T, TOutcome}"/>).</item>
+/// <item>Apply all increments that are pending on this instance, in order (<see cref="DocumentRepository{T, TOutcome}"/>).</item>
 /// <item>Write the result with a version check. On a conflict, re-read and repeat step 2.</item>
 /// </list>
 /// <para>Source: Curator's <c>DistributedAtomicLong</c>, in the data format of kazoo's <c>Counter</c>. Callers may observe gaps in the
 /// values, because an increment can be applied after its caller has stopped waiting.</para>
 /// <para>A TTL runs on the <see cref="SharedClock"/>, so it stands still while no instance is connected to ZooKeeper. Each instance judges
-/// the expiry by its own reading of that clock (see <see cref="CounterKind"/>).</para>
+/// the expiry by its own reading of that clock (see <see cref="CounterFormat"/>).</para>
 /// </remarks>
 internal sealed class CounterRecipe
 {
     private static readonly TimeSpan s_maxTtl = TimeSpan.FromDays(400);
 
-    private readonly DocumentDirectory<StoredCounter?, CounterOutcome> _documents;
+    private readonly DocumentRepository<StoredCounter?, CounterOutcome> _documents;
     private readonly FeedRegistry<DocumentEvent> _feeds;
     private readonly SharedClock _sharedClock;
 
-    public CounterRecipe(DocumentDirectories directories, FeedRegistry<DocumentEvent> feeds, SharedClock sharedClock, StoreQuotas quotas)
+    public CounterRecipe(DocumentRepositories repositories, FeedRegistry<DocumentEvent> feeds, SharedClock sharedClock, StoreQuotas quotas)
     {
-        _documents = directories.GetOrAdd(CounterKind.Create(sharedClock));
+        _documents = repositories.GetOrAdd(CounterFormat.Create(sharedClock));
         _feeds = feeds;
         _sharedClock = sharedClock;
         quotas.RegisterCleanup(_documents.Path, ReclaimAsync);
@@ -49,7 +49,7 @@ internal sealed class CounterRecipe
     /// </summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
-    /// <exception cref="WrongKindException">The znode contains data that this version cannot read. Nothing was changed.</exception>
+    /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read. Nothing was changed.</exception>
     /// <exception cref="IdempotencyMismatchException">
     /// The idempotency key was used for a different request. Nothing was changed.
     /// </exception>
@@ -141,7 +141,7 @@ internal sealed class CounterRecipe
     /// <summary>Reads a counter. Linearizable.</summary>
     /// <returns>Null if it does not exist or has expired.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
+    /// <exception cref="UnreadableDataException">The znode does not contain a counter.</exception>
     public async Task<CounterState?> GetAsync(string name, CancellationToken cancellationToken)
     {
         while (true)
@@ -173,7 +173,7 @@ internal sealed class CounterRecipe
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The current state, even on timeout; null if the counter does not exist.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
+    /// <exception cref="UnreadableDataException">The znode does not contain a counter.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public Task<CounterState?> WaitAsync(
@@ -205,12 +205,12 @@ internal sealed class CounterRecipe
     /// <summary>Lists counters sorted by name. The page reflects every change that was acknowledged before the call.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<CounterState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        return (await _documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken)).Select(item =>
+        return (await _documents.ListAsync(new PageRequest(prefix, after, limit), cancellationToken)).Select(item =>
             StateOf(item.Name, item.Document)
         );
     }
@@ -258,7 +258,7 @@ internal sealed class CounterRecipe
 
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.FromMilliseconds(1), nameof(ttl));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(time, s_maxTtl, nameof(ttl));
-        return _sharedClock.KnownAsync(cancellationToken);
+        return _sharedClock.EnsureSynchronizedAsync(cancellationToken);
     }
 
     private CounterState StateOf(string name, DocumentNode<StoredCounter?> counter) =>

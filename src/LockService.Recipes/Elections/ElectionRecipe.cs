@@ -34,7 +34,7 @@ namespace LockService.Recipes.Elections;
 /// lower term than the highest they have seen. The operations follow etcd's election API (campaign, proclaim, resign, observe).</para>
 /// </remarks>
 internal sealed class ElectionRecipe(
-    [FromKeyedServices("election")] Lessor leases,
+    [FromKeyedServices("election")] LeaseManager leaseManager,
     LeaseFeeds<ElectionEvent> feeds,
     Renewer renewer,
     LeaseStore leaseStore,
@@ -75,11 +75,11 @@ internal sealed class ElectionRecipe(
         asked.ThrowIfInvalid();
         if (options.LeaseId is { } leaseId)
         {
-            LeaseGrant? leading = await CampaignAgainAsync(leases.Find(name, leaseId), asked);
+            LeaseGrant? leading = await CampaignAgainAsync(leaseManager.ParseId(name, leaseId), asked);
             return leading is not null ? new CampaignResult.Elected(Leadership.Of(leading, asked.Value)) : new CampaignResult.Ended();
         }
 
-        AcquireResult result = await leases.AcquireAsync(name, asked, cancellationToken);
+        AcquireResult result = await leaseManager.AcquireAsync(name, asked, cancellationToken);
         switch (result)
         {
             case AcquireResult.Granted(var grant):
@@ -102,7 +102,7 @@ internal sealed class ElectionRecipe(
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
-        LeaseGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        LeaseGrant? grant = await leaseManager.RenewAsync(leaseManager.ParseId(name, leaseId), new RenewTerms(ttl), cancellationToken);
         if (grant is null)
         {
             return null;
@@ -128,20 +128,20 @@ internal sealed class ElectionRecipe(
     )
     {
         ThrowIfTooLarge(value);
-        Lease? lease = leases.Find(name, leaseId);
+        LeaseId? parsedId = leaseManager.ParseId(name, leaseId);
         string text = Encoding.UTF8.GetString(value.Span);
         return idempotency.RunAsync(
             key,
             async (record, deadline) =>
             {
-                if (lease is null)
+                if (parsedId is null)
                 {
                     return null;
                 }
 
                 (bool isChanged, _) = await leaseStore.ChangeAsync(
-                    lease.Resource,
-                    document => document.HolderOf(lease.Node) is null ? (false, document) : (true, document with { Value = text }),
+                    parsedId.Resource,
+                    document => document.HolderOf(parsedId.Node) is null ? (false, document) : (true, document with { Value = text }),
                     deadline,
                     record
                 );
@@ -152,7 +152,7 @@ internal sealed class ElectionRecipe(
 
                 try
                 {
-                    Leadership? leading = await ReadAsync(lease);
+                    Leadership? leading = await ReadAsync(parsedId);
                     return leading is null ? null : leading with { Value = value };
                 }
                 catch (StoreUnavailableException e)
@@ -163,12 +163,12 @@ internal sealed class ElectionRecipe(
             },
             async (_, _) =>
             {
-                if (lease is null)
+                if (parsedId is null)
                 {
                     return (null, false);
                 }
 
-                Leadership? leading = await ReadAsync(lease);
+                Leadership? leading = await ReadAsync(parsedId);
                 return (leading, leading is not null);
             }
         );
@@ -179,18 +179,18 @@ internal sealed class ElectionRecipe(
     /// <param name="leaseId">The lease.</param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> ResignAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
+    public Task<bool> ResignAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>
     /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Cannot be cancelled.
     /// </summary>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
-    public Task DeposeAsync(string name, ForceReleaseOptions options) => leases.ForceReleaseAsync(name, options);
+    public Task DeposeAsync(string name, ForceReleaseOptions options) => leaseManager.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the leader and the candidates. The read is linearizable.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     public async Task<ElectionState> GetAsync(string name, CancellationToken cancellationToken) =>
-        ElectionState.Of(await leaseReader.ReadAsync(leases.Resource(name), cancellationToken));
+        ElectionState.Of(await leaseReader.ReadAsync(leaseManager.ResourceNamed(name), cancellationToken));
 
     /// <summary>Waits until there is a leader with a later term, or until the timeout, and returns the current state.</summary>
     /// <param name="name">The election.</param>
@@ -202,7 +202,9 @@ internal sealed class ElectionRecipe(
     /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public async Task<ElectionState> WaitForLeaderAsync(string name, long after, TimeSpan wait, CancellationToken cancellationToken)
     {
-        return ElectionState.Of(await feeds.WaitUntilAsync(leases.Resource(name), ElectionEvent.Of, HasNewLeader, wait, cancellationToken));
+        return ElectionState.Of(
+            await feeds.WaitUntilAsync(leaseManager.ResourceNamed(name), ElectionEvent.Of, HasNewLeader, wait, cancellationToken)
+        );
 
         bool HasNewLeader(LeaseResourceState state) => ElectionState.Of(state).Leader?.Term > after;
     }
@@ -210,7 +212,7 @@ internal sealed class ElectionRecipe(
     /// <summary>Lists the elections that have a leader, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<ElectionState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
@@ -233,26 +235,26 @@ internal sealed class ElectionRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public Task<Subscription<ElectionEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
-        feeds.SubscribeAsync(leases.Resource(name), ElectionEvent.Of, lastEventId, cancellationToken);
+        feeds.SubscribeAsync(leaseManager.ResourceNamed(name), ElectionEvent.Of, lastEventId, cancellationToken);
 
     private static void ThrowIfTooLarge(ReadOnlyMemory<byte> value) =>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
 
     /// <summary>Renews the lease of a leader that campaigns again and replaces its value, in one transaction.</summary>
     /// <returns>Null if the lease has ended.</returns>
-    private Task<LeaseGrant?> CampaignAgainAsync(Lease? lease, AcquireOptions asked)
+    private Task<LeaseGrant?> CampaignAgainAsync(LeaseId? leaseId, AcquireOptions asked)
     {
         var terms = new RenewTerms(asked.Ttl);
-        return leases.GrantAsync(asked.Key, async (record, deadline) =>
+        return leaseManager.GrantAsync(asked.Key, async (record, deadline) =>
         {
-            if (lease is null)
+            if (leaseId is null)
             {
                 return null;
             }
 
             return await renewer.RenewWithDocumentChangeAsync(
-                lease,
-                terms.WithRecord(record, lease),
+                leaseId,
+                terms.WithRecord(record, leaseId),
                 document => document with { Value = asked.Value },
                 deadline
             );
@@ -266,7 +268,7 @@ internal sealed class ElectionRecipe(
         {
             if (value is null)
             {
-                Leadership? leading = await ReadAsync(leases.Find(grant.LeaseId)!);
+                Leadership? leading = await ReadAsync(leaseManager.ParseId(grant.LeaseId)!);
                 value = leading is null ? null : Encoding.UTF8.GetString(leading.Value.Span);
             }
 
@@ -280,24 +282,24 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Reads the current state of a leader's lease; null if it has ended.</summary>
-    private async Task<Leadership?> ReadAsync(Lease lease)
+    private async Task<Leadership?> ReadAsync(LeaseId leaseId)
     {
-        if (await leaseReader.FindAsync(lease, CancellationToken.None) is not (var leader, { Held: var held }))
+        if (await leaseReader.FindAsync(leaseId, CancellationToken.None) is not (var leader, { Content: var held }))
         {
             return null;
         }
 
         DateTimeOffset expiresAt = clock.GetUtcNow() + (leader.Remaining ?? TimeSpan.Zero);
-        LeaseGrant grant = lease.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt);
-        string? value = await ReadValueAsync(lease);
+        LeaseGrant grant = leaseId.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt);
+        string? value = await ReadValueAsync(leaseId);
         return Leadership.Of(grant, value ?? held.Record.Value);
     }
 
     /// <summary>The value that the leader last proclaimed; null if it still has the value from its campaign.</summary>
-    private async Task<string?> ReadValueAsync(Lease lease)
+    private async Task<string?> ReadValueAsync(LeaseId leaseId)
     {
-        LeaseDocument document = await leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None);
-        return document.HolderOf(lease.Node) is null ? null : document.Value;
+        LeaseDocument document = await leaseStore.Of(LeaseKind.Election).ReadAsync(leaseId.Resource.Name, CancellationToken.None);
+        return document.HolderOf(leaseId.Node) is null ? null : document.Value;
     }
 }
 

@@ -15,7 +15,7 @@ namespace LockService.Recipes.Elections;
 /// operations in the order of their resource paths. This participant therefore gives the parent path of all elections as its resource path,
 /// which sorts before the path of any election or its lease.
 /// </remarks>
-internal sealed class TermParticipant(LeaseResource election) : TransactionParticipant(LeaseResource.PathOf(election.Path))
+internal sealed class TermParticipant(LeaseResource election) : TransactionParticipant(LeaseResource.ParentOf(election.Path))
 {
     private Holder? _leader;
     private bool _isAsked;
@@ -39,12 +39,12 @@ internal sealed class TermParticipant(LeaseResource election) : TransactionParti
         _leader = null;
         if (nodes[0] is { Data.IsEmpty: false } node)
         {
-            LeaseDocument document = LeaseDocument.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("an election");
+            LeaseDocument document = LeaseDocument.Parse(node.Data) ?? throw UnreadableDataException.UnreadableRecord("an election");
             _leader = document.AsCommitted(node.Stat.ModifiedZxid).Holders.FirstOrDefault(holder => !holder.IsDelay);
         }
 
         return Task.CompletedTask;
     }
 
-    internal override void AddTo(AtomicWrite write) => write.Check(election.Child(_leader!.Node), -1);
+    internal override void AddTo(AtomicWrite write) => write.Check(election.ChildPath(_leader!.Node), -1);
 }

@@ -15,7 +15,7 @@ internal sealed class InstanceMetrics(
     SessionManager sessions,
     InstanceRegistry registry,
     QueueStatistics statistics,
-    LeaseTable leases,
+    LeaseExpiryTable expiryTable,
     StoreQuotas quotas,
     IEnumerable<WaiterKind> waiters,
     CoordinationOptions options
@@ -30,13 +30,13 @@ internal sealed class InstanceMetrics(
         sessions.Servers.AddTo(meter);
         meter.CreateObservableGauge(
             "lockservice.leases.tracked",
-            () => leases.Count,
+            () => expiryTable.Count,
             "{lease}",
             "Leases whose expiry this instance tracks, including message leases"
         );
         meter.CreateObservableGauge(
             "lockservice.waiters",
-            () => waiters.Select(kind => WaitersFor(kind.Name, kind.Limit.Count)),
+            () => waiters.Select(kind => WaitersFor(kind.Name, kind.Limiter.Count)),
             caller,
             "Waiting requests, by what they wait for"
         );

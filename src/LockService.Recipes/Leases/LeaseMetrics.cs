@@ -77,11 +77,11 @@ internal sealed class LeaseMetrics
     /// <param name="request">The request.</param>
     /// <param name="result">The result; null if the request failed or was cancelled.</param>
     /// <param name="waited">The duration of the request.</param>
-    internal void AcquireCompleted(LeaseRequest request, AcquireResult? result, TimeSpan waited)
+    internal void RecordAcquire(LeaseRequest request, AcquireResult? result, TimeSpan waited)
     {
         if (result is AcquireResult.Granted)
         {
-            Granted(request.Resource.Path, waited);
+            RecordGrant(request.Resource.Path, waited);
         }
         else if (result is AcquireResult.Held or AcquireResult.LimitConflict)
         {
@@ -90,16 +90,16 @@ internal sealed class LeaseMetrics
     }
 
     /// <summary>Records a grant on the resource with the given path.</summary>
-    internal void Granted(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tags);
+    internal void RecordGrant(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tags);
 
     /// <summary>Records the end of a lease.</summary>
     /// <param name="resource">The resource's path.</param>
-    /// <param name="end">How the lease ended.</param>
+    /// <param name="removal">How the lease ended.</param>
     /// <param name="held">How long it was held; null if this instance did not track it.</param>
-    internal void Ended(string resource, LeaseEnd end, TimeSpan? held)
+    internal void RecordEnd(string resource, HolderRemoval removal, TimeSpan? held)
     {
         KindCounts kind = KindOf(resource);
-        Interlocked.Increment(ref kind.Ended[(int)(end.Reason ?? LeaseEventType.Released)]);
+        Interlocked.Increment(ref kind.Ended[(int)(removal.Reason ?? LeaseEventType.Released)]);
         if (held is { } time)
         {
             _held.Record(time.TotalSeconds, kind.Tags);
@@ -107,8 +107,8 @@ internal sealed class LeaseMetrics
     }
 
     /// <summary>Records that lost znodes of the resource with the given path were replaced.</summary>
-    internal void Repaired(string resource, int count) =>
-        Interlocked.Add(ref _kinds[LeaseResource.NameOf(LeaseResource.PathOf(resource))].Repaired, count);
+    internal void RecordRepair(string resource, int count) =>
+        Interlocked.Add(ref _kinds[LeaseResource.NameOf(LeaseResource.ParentOf(resource))].Repaired, count);
 
     private Measurement<double> MeasureBlocking(KindCounts series)
     {

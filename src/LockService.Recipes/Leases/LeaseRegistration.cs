@@ -18,20 +18,22 @@ internal static class LeaseRegistration
 {
     internal static void AddLeases(this IServiceCollection services)
     {
-        services.AddSingleton(provider => new WaiterKind("leases", provider.GetRequiredService<LocalWaiters>().Limit));
+        services.AddSingleton(provider => new WaiterKind("leases", provider.GetRequiredService<WaiterMailboxes>().Limiter));
         services.AddSingleton<ExpiryReminders>();
-        services.AddSingleton<LeaseTable>();
-        services.AddSingleton<LeaseObserver>();
-        services.AddSingleton<LeaseRefresh>();
+        services.AddSingleton<LeaseExpiryTable>();
+        services.AddSingleton<LeaseExpiryMonitor>();
+        services.AddSingleton<TrackedLeasePoller>();
         services.AddSingleton<DeletionWatcher>();
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LeaseTimes>(provider, LeaseType.Resource, "lease-times"));
-        services.AddSingleton<LeaseSweeps>();
-        services.AddSingleton<Func<ILeaseScanner, LeaseSweep>>(provider =>
-            scanner => ActivatorUtilities.CreateInstance<LeaseSweep>(provider, scanner)
+        services.AddSingleton(provider =>
+            ActivatorUtilities.CreateInstance<RemainingTtlSaver>(provider, ExpiryCategory.Resource, "lease-times")
         );
-        services.AddSingleton<LeaseExpiry>();
-        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<LeaseExpiry>());
-        services.AddSingleton<OverdueLeases>();
+        services.AddSingleton<OrphanSweepScheduler>();
+        services.AddSingleton<Func<ILeaseScanner, OrphanSweep>>(provider =>
+            scanner => ActivatorUtilities.CreateInstance<OrphanSweep>(provider, scanner)
+        );
+        services.AddSingleton<ResourceExpiryHandler>();
+        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<ResourceExpiryHandler>());
+        services.AddSingleton<OverdueLeaseExpirer>();
         services.AddSingleton<LeaseMetrics>();
         services.AddSingleton<LeaseRepair>();
         services.AddSingleton<LeaseStore>();
@@ -39,28 +41,28 @@ internal static class LeaseRegistration
         services.AddSingleton<LeaseTerminator>();
         services.AddSingleton<LeaseZnodeReader>();
         services.AddSingleton<WaiterRecovery>();
-        services.AddSingleton<ConflictFindings>();
-        services.AddSingleton<LeasePolicy>();
-        services.AddSingleton<LeaseNodes>();
+        services.AddSingleton<NextAttemptHints>();
+        services.AddSingleton<LeaseDocumentPolicy>();
+        services.AddSingleton<LeaseWriteBuilder>();
         services.AddSingleton<LeaseConflictResolver>();
         services.AddSingleton<LeaseBatches>();
         services.AddSingleton<LeaseBindingsReader>();
-        services.AddSingleton<LocalWaiters>();
+        services.AddSingleton<WaiterMailboxes>();
         services.AddSingleton<RemoteGrantWatcher>();
-        services.AddSingleton<ContendedLocks>();
+        services.AddSingleton<ContendedLockFinder>();
         services.AddSingleton<DeadlockDetector>();
-        services.AddSingleton<BlockingHolders>();
-        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<BlockingHolders>().AddTo);
+        services.AddSingleton<BlockedTimeTracker>();
+        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<BlockedTimeTracker>().AddTo);
         services.AddSingleton<Acquirer>();
         services.AddSingleton<BlockerTracker>();
-        services.AddSingleton<Rejection>();
+        services.AddSingleton<RejectionBuilder>();
         services.AddSingleton<Renewer>();
         services.AddSingleton<ForceRelease>();
         services.AddSingleton(typeof(LeaseFeeds<>));
         foreach (LeaseKind kind in LeaseKind.All)
         {
             services.AddKeyedSingleton(kind.Name, kind);
-            services.AddKeyedSingleton<Lessor>(kind.Name);
+            services.AddKeyedSingleton<LeaseManager>(kind.Name);
         }
 
         services.AddSingleton<Func<LeaseKind, ILeaseTerminator>>(provider =>
@@ -76,7 +78,7 @@ internal static class LeaseRegistration
         services.AddSingleton(provider => new Lazy<WaiterRecovery>(provider.GetRequiredService<WaiterRecovery>));
 
         // This includes the leases of disabled features, which the stable lease routes can still renew.
-        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<LeaseSweeps>().AddTo);
+        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<OrphanSweepScheduler>().AddTo);
 
         // Previews replace these defaults.
         services.AddSingleton(new AcquireOverride(_ => null));

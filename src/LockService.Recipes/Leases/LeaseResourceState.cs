@@ -9,8 +9,8 @@ namespace LockService.Recipes.Leases;
 /// <param name="QueueLength">Number of all waiters.</param>
 public sealed record LeaseResourceState(
     string Name,
-    IReadOnlyList<LeaseHolder> Holders,
-    IReadOnlyList<LeaseWaiter> Waiters,
+    IReadOnlyList<HolderSummary> Holders,
+    IReadOnlyList<WaiterSummary> Waiters,
     int QueueLength
 )
 {
@@ -34,7 +34,7 @@ public sealed record LeaseResourceState(
 /// <param name="Name">The name of the resource.</param>
 /// <param name="Holder">The holder, with the time of the grant and the remaining TTL.</param>
 /// <param name="Ttl">The TTL that a renewal uses by default.</param>
-public sealed record LeaseState(string Name, LeaseHolder Holder, TimeSpan Ttl)
+public sealed record LeaseState(string Name, HolderSummary Holder, TimeSpan Ttl)
 {
     /// <summary>What is held: <c>lock</c>, <c>election</c>, <c>semaphore</c>, <c>group</c> or <c>once</c>.</summary>
     public required string Kind { get; init; }
@@ -50,7 +50,7 @@ public sealed record LeaseState(string Name, LeaseHolder Holder, TimeSpan Ttl)
 /// <param name="AcquiredAt">The time of the grant.</param>
 /// <param name="Remaining">The approximate remaining TTL; null for a Curator or kazoo holder.</param>
 /// <param name="Metadata">The key-value pairs from the acquire request.</param>
-public sealed record LeaseHolder(
+public sealed record HolderSummary(
     string Owner,
     LockMode Mode,
     long FencingToken,
@@ -71,7 +71,7 @@ public sealed record LeaseHolder(
 /// <param name="Owner">The waiter's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>
 /// <param name="Waiting">About how long it has been waiting.</param>
-public sealed record LeaseWaiter(int Position, string Owner, LockMode Mode, TimeSpan Waiting)
+public sealed record WaiterSummary(int Position, string Owner, LockMode Mode, TimeSpan Waiting)
 {
     /// <summary>The number of semaphore permits requested; 0 for other resources.</summary>
     internal int Permits { get; init; }

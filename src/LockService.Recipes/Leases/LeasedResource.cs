@@ -15,6 +15,6 @@ public sealed record LeasedResource(string Kind, string Name)
     public static LeasedResource? Of(string leaseId)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
-        return Lease.Parse("", leaseId)?.Resource is { } resource ? new LeasedResource(resource.Kind.Folder, resource.Name) : null;
+        return LeaseId.Parse("", leaseId)?.Resource is { } resource ? new LeasedResource(resource.Kind.Folder, resource.Name) : null;
     }
 }

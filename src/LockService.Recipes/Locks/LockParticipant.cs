@@ -17,7 +17,7 @@ namespace LockService.Recipes.Locks;
 internal sealed class LockParticipant(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     LeaseResource resource
 ) : TransactionParticipant(resource.Path)
@@ -38,12 +38,15 @@ internal sealed class LockParticipant(
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        LeaseDocument document = await store.ReadAsync(
+        LeaseDocument document = await store.RunWithRetriesAsync(
             (client, token) => leaseStore.Of(resource.Kind).LoadAsync(client, resource.Name, nodes[0], token),
             deadline
         );
         State = await leaseReader.DescribeAsync(resource, document, withWaiters: true, CancellationToken.None);
-        NodeData?[] after = await store.ReadAsync((client, token) => reads.GetDataAsync(client, Nodes, latest: true, token), deadline);
+        NodeData?[] after = await store.RunWithRetriesAsync(
+            (client, token) => reads.GetDataAsync(client, Nodes, latest: true, token),
+            deadline
+        );
         IsInSnapshot = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }
 

@@ -40,13 +40,13 @@ namespace LockService.Recipes.Locks;
 /// (sequencers) are from Chubby (Burrows, 2006).</para>
 /// </remarks>
 internal sealed class LockRecipe(
-    [FromKeyedServices("lock")] Lessor leases,
+    [FromKeyedServices("lock")] LeaseManager leaseManager,
     LeaseFeeds<LeaseEvent> feeds,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
     DeadlockDetector deadlockDetector,
-    BlockingHolders blocking,
-    OverdueLeases overdue,
+    BlockedTimeTracker blockedTime,
+    OverdueLeaseExpirer overdue,
     CoordinationOptions settings
 )
 {
@@ -78,7 +78,7 @@ internal sealed class LockRecipe(
             return ReacquireAsync(name, options, cancellationToken);
         }
 
-        return leases.AcquireAsync(name, options, cancellationToken);
+        return leaseManager.AcquireAsync(name, options, cancellationToken);
     }
 
     /// <summary>Renews a lease for at least its TTL, counted from when this request was sent.</summary>
@@ -90,14 +90,14 @@ internal sealed class LockRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
     public Task<LeaseGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken) =>
-        leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        leaseManager.RenewAsync(leaseManager.ParseId(name, leaseId), new RenewTerms(ttl), cancellationToken);
 
     /// <summary>Releases a lease. Cannot be cancelled. Releasing twice is safe, and the second call returns false.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease.</param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>
     /// Revokes all leases on a lock and ends any lock delay that is already running. A revoked lease that has a lock delay starts that
@@ -108,12 +108,12 @@ internal sealed class LockRecipe(
     /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
     /// <exception cref="IdempotencyMismatchException">The idempotency key was used for a different request.</exception>
     /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
-    public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => leases.ForceReleaseAsync(name, options);
+    public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => leaseManager.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the holders and waiters of a lock. The read is linearizable.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     public Task<LeaseResourceState> GetAsync(string name, CancellationToken cancellationToken) =>
-        leaseReader.ReadAsync(leases.Resource(name), cancellationToken);
+        leaseReader.ReadAsync(leaseManager.ResourceNamed(name), cancellationToken);
 
     /// <summary>
     /// Lists held locks sorted by name, with the number of their waiters. The page includes every lock that was granted before the call and
@@ -121,7 +121,7 @@ internal sealed class LockRecipe(
     /// </summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<LeaseResourceState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
@@ -136,14 +136,14 @@ internal sealed class LockRecipe(
     public Task<WaitGraph> GetWaitsAsync(Func<string, bool> isWanted, CancellationToken cancellationToken) =>
         deadlockDetector.ReadAsync(isWanted, cancellationToken);
 
-    /// <inheritdoc cref="BlockingHolders.ReadAsync"/>
+    /// <inheritdoc cref="BlockedTimeTracker.ReadAsync"/>
     public Task<IReadOnlyList<BlockingHolder>> GetBlockingAsync(CancellationToken cancellationToken) =>
-        blocking.ReadAsync(cancellationToken);
+        blockedTime.ReadAsync(cancellationToken);
 
     /// <summary>Returns whether a fencing token belongs to a current holder of the lock.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     public Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken) =>
-        leaseReader.IsTokenOfHolderAsync(leases.Resource(name), fencingToken, cancellationToken);
+        leaseReader.IsTokenOfHolderAsync(leaseManager.ResourceNamed(name), fencingToken, cancellationToken);
 
     /// <summary>Returns whether a lease currently holds the lock.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
@@ -160,29 +160,32 @@ internal sealed class LockRecipe(
     public async Task<LeaseState?> GetLeaseAsync(string leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
-        if (Lease.Parse(settings.Root, leaseId) is not { } lease)
+        if (LeaseId.Parse(settings.Root, leaseId) is not { } parsedId)
         {
             return null;
         }
 
-        (LeaseHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
+        (HolderSummary Holder, VersionedLease Lease)? found = await leaseReader.FindAsync(parsedId, cancellationToken);
         if (found is null)
         {
             return null;
         }
 
-        bool hasChanged = await overdue.TryExpireAsync([lease.Path], cancellationToken);
+        bool hasChanged = await overdue.TryExpireAsync([parsedId.Path], cancellationToken);
         if (hasChanged)
         {
-            found = await leaseReader.FindAsync(lease, cancellationToken);
+            found = await leaseReader.FindAsync(parsedId, cancellationToken);
         }
 
-        if (found is not (var holder, { Held.Record: var record }))
+        if (found is not (var holder, { Content.Record: var record }))
         {
             return null;
         }
 
-        return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs)) { Kind = lease.Resource.Kind.Name };
+        return new LeaseState(parsedId.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs))
+        {
+            Kind = parsedId.Resource.Kind.Name,
+        };
     }
 
     /// <summary>Subscribes to the events of a lock. Dispose the subscription to stop.</summary>
@@ -194,7 +197,7 @@ internal sealed class LockRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public Task<Subscription<LeaseEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
-        feeds.SubscribeAsync(leases.Resource(name), next => next, lastEventId, cancellationToken);
+        feeds.SubscribeAsync(leaseManager.ResourceNamed(name), next => next, lastEventId, cancellationToken);
 
     /// <summary>
     /// Subscribes to the end of one lease, which is the only event. If this instance missed how the lease ended, it reports <see
@@ -206,7 +209,7 @@ internal sealed class LockRecipe(
     public async Task<Subscription<LeaseEvent>?> ListenToLeaseAsync(string leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
-        if (Lease.Parse(settings.Root, leaseId) is not { Resource: var resource, Node: var node })
+        if (LeaseId.Parse(settings.Root, leaseId) is not { Resource: var resource, Node: var node })
         {
             return null;
         }
@@ -253,16 +256,16 @@ internal sealed class LockRecipe(
     /// <summary>Renews the lease of a holder that acquires its lock again.</summary>
     private async Task<AcquireResult> ReacquireAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
     {
-        Lease? lease = leases.Find(name, options.LeaseId!);
-        if (lease is not null)
+        LeaseId? leaseId = leaseManager.ParseId(name, options.LeaseId!);
+        if (leaseId is not null)
         {
-            (LeaseHolder Holder, SeenLease Lease)? found = await leaseReader.FindAsync(lease, cancellationToken);
+            (HolderSummary Holder, VersionedLease Lease)? found = await leaseReader.FindAsync(leaseId, cancellationToken);
             if (found is (var holder, _) && holder.Mode != options.Mode)
             {
                 return new AcquireResult.OtherMode(holder.Mode);
             }
         }
 
-        return await leases.ReacquireAsync(lease, options.Ttl, cancellationToken);
+        return await leaseManager.ReacquireAsync(leaseId, options.Ttl, cancellationToken);
     }
 }

@@ -8,6 +8,6 @@ internal static class LockRegistration
     internal static void AddLocks(this IServiceCollection services)
     {
         services.AddRecipe<LockRecipe>();
-        services.AddRecipe<ManyLeases>();
+        services.AddRecipe<BulkLeaseRecipe>();
     }
 }

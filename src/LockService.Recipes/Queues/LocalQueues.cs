@@ -70,25 +70,25 @@ internal sealed class LocalQueues(
 
     private LocalQueue Create(string name)
     {
-        var cache = new CachedQueue(name, store);
+        var tailCache = new QueueTailCache(name, store);
         QueueInbox inbox = inboxes.Add(name);
         var enqueues = new EnqueueBatcher(
-            cache,
+            tailCache,
             inbox,
-            new QueueCapacity(cache, ttls, store, clock),
+            new QueueLengthLimiter(tailCache, ttls, store, clock),
             enqueueWriter,
             turns,
             background,
             clock
         );
-        var window = new ReadyWindow(cache, inbox, new QueueIndexWatcher(ttls, store, background, clock), ttls, store);
-        var dequeues = new DequeueLoop(cache, inbox, window, leaser, store, turns, background, clock);
-        return new LocalQueue(cache, enqueues, dequeues);
+        var window = new ReadyWindow(tailCache, inbox, new QueueIndexWatcher(ttls, store, background, clock), ttls, store);
+        var dequeues = new DequeueLoop(tailCache, inbox, window, leaser, store, turns, background, clock);
+        return new LocalQueue(tailCache, enqueues, dequeues);
     }
 }
 
 /// <summary>This instance's in-memory state for one queue.</summary>
-internal sealed record LocalQueue(CachedQueue Cache, EnqueueBatcher Enqueues, DequeueLoop Dequeues)
+internal sealed record LocalQueue(QueueTailCache TailCache, EnqueueBatcher Enqueues, DequeueLoop Dequeues)
 {
     internal bool IsIdle => Enqueues.IsIdle && Dequeues.IsIdle;
 }

@@ -55,10 +55,10 @@ namespace LockService.Recipes.Queues;
 /// ZooKeeper's queue recipe, with the visibility timeouts, message groups and dead letters of Amazon SQS.</para>
 /// </remarks>
 internal sealed class QueueRecipe(
-    QueueMessages queueMessages,
+    MessageAdminRecipe messageAdmin,
     LocalQueues queues,
-    QueueConsumers consumers,
-    QueueChanges changes,
+    ConsumerRequestHandler consumers,
+    QueueEditor editor,
     QueueListing listing,
     IdempotentRequests idempotency,
     SharedClock sharedClock
@@ -67,10 +67,10 @@ internal sealed class QueueRecipe(
     private const int MaxMessages = 100;
 
     /// <summary>An operator's access to individual messages.</summary>
-    public QueueMessages Messages => queueMessages;
+    public MessageAdminRecipe Messages => messageAdmin;
 
-    /// <inheritdoc cref="QueueConsumers.Waiters"/>
-    internal WaiterLimit Waiters => consumers.Waiters;
+    /// <inheritdoc cref="ConsumerRequestHandler.Waiters"/>
+    internal WaiterLimiter Waiters => consumers.Waiters;
 
     /// <summary>Appends messages, all or none, in the order given.</summary>
     /// <param name="name">The queue, which is created if it does not exist.</param>
@@ -98,7 +98,7 @@ internal sealed class QueueRecipe(
         );
         if (isTimed)
         {
-            await sharedClock.KnownAsync(cancellationToken);
+            await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         }
 
         return await idempotency.RunAsync(
@@ -110,13 +110,15 @@ internal sealed class QueueRecipe(
                 queue.Enqueues.Add(request);
                 return request.WaitAsync(cancellationToken);
             },
-            outcome => QueueOutcome.ParseEnqueue(outcome.Json)
+            outcome => QueueOutcomeSerializer.ParseEnqueue(outcome.Json)
         );
     }
 
     /// <summary>Leases ready messages: by descending priority, then in enqueue order.</summary>
     /// <param name="name">The queue.</param>
-    /// <param name="max">The maximum number of messages, 1 to 100. See <see cref="MessageLeaser.Assign"/> for when fewer are returned.</param>
+    /// <param name="max">
+    /// The maximum number of messages, 1 to 100. See <see cref="MessageLeaser.Assign"/> for when fewer are returned.
+    /// </param>
     /// <param name="wait">How long to wait for a first message.</param>
     /// <param name="lease">How long the messages are hidden from other consumers: 500 ms to 24 h.</param>
     /// <param name="key">
@@ -232,11 +234,11 @@ internal sealed class QueueRecipe(
     /// <summary>Lists queues sorted by name. Queues that are created or deleted during the call may be missing.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<QueueState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
-        listing.ReadAsync(new ListPage(prefix, after, limit), cancellationToken);
+        listing.ReadAsync(new PageRequest(prefix, after, limit), cancellationToken);
 
     /// <summary>Replaces a queue's settings if a condition holds, creating the queue if it does not exist.</summary>
     /// <param name="name">The queue.</param>
@@ -263,8 +265,8 @@ internal sealed class QueueRecipe(
         bool isApplied = await idempotency.RunAsync(
             key,
             (record, deadline) =>
-                changes.SetAsync(
-                    queue.Cache,
+                editor.SetAsync(
+                    queue.TailCache,
                     queue.Enqueues.RequestExclusiveAccess,
                     settings,
                     condition,
@@ -320,7 +322,7 @@ internal sealed class QueueRecipe(
         return idempotency.RunAsync(
             key,
             (record, deadline) =>
-                changes.RemoveAsync(queue.Cache, queue.Enqueues.RequestExclusiveAccess, condition, record, deadline, cancellationToken),
+                editor.RemoveAsync(queue.TailCache, queue.Enqueues.RequestExclusiveAccess, condition, record, deadline, cancellationToken),
             _ => RemoveResult.Removed
         );
     }
@@ -338,7 +340,7 @@ internal sealed class QueueRecipe(
         bool isApplied = await idempotency.RunAsync(
             key,
             (record, deadline) =>
-                changes.PauseAsync(queue.Cache, queue.Enqueues.RequestExclusiveAccess, pauses, record, deadline, cancellationToken),
+                editor.PauseAsync(queue.TailCache, queue.Enqueues.RequestExclusiveAccess, pauses, record, deadline, cancellationToken),
             _ => true
         );
         if (!isApplied)
@@ -357,7 +359,7 @@ internal sealed class QueueRecipe(
     /// Whether the queue is paused according to this instance's cache. The value may be stale, but is current right after a dequeue that
     /// returned no messages, because that dequeue re-reads the queue.
     /// </summary>
-    public bool IsPaused(string name) => queues.Find(name)?.Cache.Tail is { Record.IsPaused: true };
+    public bool IsPaused(string name) => queues.Find(name)?.TailCache.Tail is { Record.IsPaused: true };
 
     /// <summary>Creates the participant through which a transaction on several resources enqueues messages.</summary>
     internal EnqueueParticipant EnlistEnqueue(string name) => queues.GetOrAdd(name).Enqueues.NewParticipant();

@@ -26,34 +26,34 @@ internal static class QueueRegistration
         services.AddSingleton<QueueWriter>();
         services.AddSingleton<QueueStore>();
         services.AddSingleton<QueueInboxes>();
-        services.AddSingleton<LeaseTimers>();
+        services.AddSingleton<DeliveryExpiryTracker>();
         services.AddSingleton<TransitionWriter>();
         services.AddSingleton<QueueTransactions>();
-        services.AddSingleton<DeliveryWriter>();
-        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<DeliveryWriter>());
+        services.AddSingleton<DeliveryLifecycle>();
+        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<DeliveryLifecycle>());
         services.AddSingleton<DelayTimers>();
         services.AddSingleton<TtlTimers>();
         services.AddSingleton<MessageLeaser>();
         services.AddSingleton<EnqueueWriter>();
         services.AddSingleton<LocalQueues>();
-        services.AddSingleton<LeaseOperations>();
-        services.AddSingleton<QueueChanges>();
-        services.AddSingleton<MessageChanges>();
-        services.AddSingleton<BulkMessageChanges>();
+        services.AddSingleton<DeliveryOperations>();
+        services.AddSingleton<QueueEditor>();
+        services.AddSingleton<MessageEditor>();
+        services.AddSingleton<BulkMessageEditor>();
         services.AddSingleton<QueueListing>();
         services.AddSingleton<MessageListing>();
         services.AddSingleton<BacklogRemoval>();
         services.AddSingleton<QueueSweep>();
         services.AddSingleton<DeliverySweep>();
         services.AddKeyedSingleton(DeliverySweep.TimesZnode, (provider, znode) =>
-            ActivatorUtilities.CreateInstance<LeaseTimes>(provider, LeaseType.Message, znode!)
+            ActivatorUtilities.CreateInstance<RemainingTtlSaver>(provider, ExpiryCategory.Message, znode!)
         );
         services.AddSingleton<QueueMetrics>();
         services.AddSingleton<QueueStatistics>();
-        services.AddSingleton<AckTimes>();
-        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<AckTimes>().AddTo);
-        services.AddSingleton<QueueConsumers>();
-        services.AddSingleton<QueueMessages>();
+        services.AddSingleton<LastAckTracker>();
+        services.AddSingleton<SweepSetup>(provider => provider.GetRequiredService<LastAckTracker>().AddTo);
+        services.AddSingleton<ConsumerRequestHandler>();
+        services.AddSingleton<MessageAdminRecipe>();
         services.AddSingleton(provider => new WaiterKind("messages", provider.GetRequiredService<QueueRecipe>().Waiters));
         services.AddSweep<DeliverySweep>("the leases of messages", sweep => sweep.SweepAsync);
         services.AddSweep<QueueSweep>("the queues", sweep => sweep.SweepAsync);

@@ -60,7 +60,7 @@ public enum MessageState
 /// <param name="Priority">The priority, 0 to 9.</param>
 /// <param name="DeliveryCount">How often it was delivered.</param>
 /// <param name="EnqueuedAt">When the message was enqueued, on ZooKeeper's wall clock. Informational only.</param>
-public sealed record SeenMessage(
+public sealed record ListedMessage(
     string MessageId,
     MessageState State,
     ReadOnlyMemory<byte> Body,

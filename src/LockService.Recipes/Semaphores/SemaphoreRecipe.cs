@@ -36,7 +36,7 @@ namespace LockService.Recipes.Semaphores;
 /// counting semaphore like Curator's <c>InterProcessSemaphoreV2</c>.</para>
 /// </remarks>
 internal sealed class SemaphoreRecipe(
-    [FromKeyedServices("semaphore")] Lessor leases,
+    [FromKeyedServices("semaphore")] LeaseManager leaseManager,
     LeaseFeeds<SemaphoreEvent> feeds,
     ForceRelease forceRelease,
     LeaseStore leaseStore,
@@ -72,7 +72,7 @@ internal sealed class SemaphoreRecipe(
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentOutOfRangeException.ThrowIfLessThan(permits, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(permits, MaxLimit);
-        LeaseResource resource = leases.Resource(name);
+        LeaseResource resource = leaseManager.ResourceNamed(name);
         (LeaseDocument Document, long SetBy)? after = await idempotency.RunAsync<(LeaseDocument, long)?>(
             key,
             async (record, deadline) =>
@@ -140,11 +140,11 @@ internal sealed class SemaphoreRecipe(
         AcquireResult result;
         if (options.LeaseId is { } own)
         {
-            result = await leases.ReacquireAsync(leases.Find(name, own), options.Ttl, cancellationToken);
+            result = await leaseManager.ReacquireAsync(leaseManager.ParseId(name, own), options.Ttl, cancellationToken);
         }
         else
         {
-            result = await leases.AcquireAsync(name, asked, cancellationToken);
+            result = await leaseManager.AcquireAsync(name, asked, cancellationToken);
         }
 
         return result switch
@@ -169,14 +169,14 @@ internal sealed class SemaphoreRecipe(
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<PermitGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
-        LeaseGrant? grant = await leases.RenewAsync(leases.Find(name, leaseId), new RenewTerms(ttl), cancellationToken);
+        LeaseGrant? grant = await leaseManager.RenewAsync(leaseManager.ParseId(name, leaseId), new RenewTerms(ttl), cancellationToken);
         return grant is null ? null : PermitGrant.Of(grant);
     }
 
     /// <summary>Releases a lease on permits. Cannot be cancelled.</summary>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId) => leases.ReleaseAsync(leases.Find(name, leaseId));
+    public Task<bool> ReleaseAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>Reads a semaphore. The read is linearizable.</summary>
     /// <returns>Null if the semaphore was never set and is not in use.</returns>
@@ -190,7 +190,7 @@ internal sealed class SemaphoreRecipe(
     /// <summary>Lists the semaphores that were set explicitly or are in use, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
-    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<SemaphoreState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
@@ -219,7 +219,7 @@ internal sealed class SemaphoreRecipe(
     {
         ArgumentNullException.ThrowIfNull(condition);
         force?.ThrowIfInvalid();
-        LeaseResource resource = leases.Resource(name);
+        LeaseResource resource = leaseManager.ResourceNamed(name);
         if (force is not null && condition.IsNone)
         {
             return leaseStore.Of(resource.Kind).Documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed);
@@ -244,7 +244,7 @@ internal sealed class SemaphoreRecipe(
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public Task<Subscription<SemaphoreEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
-        feeds.SubscribeAsync(leases.Resource(name), SemaphoreEvent.Of, lastEventId, cancellationToken);
+        feeds.SubscribeAsync(leaseManager.ResourceNamed(name), SemaphoreEvent.Of, lastEventId, cancellationToken);
 
     /// <summary>
     /// Removes the limit, drops the waiters and ends the leases in one transaction. Leases beyond <see cref="ForceRelease.MaxAtOnce"/> are
@@ -336,7 +336,7 @@ internal sealed class SemaphoreRecipe(
 
     /// <summary>Reads a semaphore. The limit is 0 if it does not exist.</summary>
     private async Task<SemaphoreState> ReadAsync(string name, CancellationToken cancellationToken) =>
-        SemaphoreState.Of(await leaseReader.ReadAsync(leases.Resource(name), cancellationToken));
+        SemaphoreState.Of(await leaseReader.ReadAsync(leaseManager.ResourceNamed(name), cancellationToken));
 }
 
 /// <summary>The parameters of a request for permits.</summary>

@@ -58,7 +58,7 @@ internal sealed partial class BackgroundCleanups(BackgroundWork background, Time
                     await cleanup();
                     return;
                 }
-                catch (WrongKindException)
+                catch (UnreadableDataException)
                 {
                     // The znode's data cannot be parsed, so it names no lease or waiter to clean up, and no retry can succeed.
                     onAbandoned?.Invoke();

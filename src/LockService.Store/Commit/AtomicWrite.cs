@@ -22,7 +22,7 @@ internal sealed class AtomicWrite(string resource, string? account)
     internal const int AssumedPreviousBytes = 256;
 
     private readonly List<WriteOperation> _operations = [];
-    private List<(int Operation, WritePart Part)>? _parts;
+    private List<(int Operation, WriteAttachment Attachment)>? _attachments;
     private List<EmbeddedData>? _embedded;
     private QuotaCharge _charge = new(account, QuotaClass.Data);
 
@@ -154,36 +154,38 @@ internal sealed class AtomicWrite(string resource, string? account)
     internal AtomicWrite Check(string path, int version) => Add(new WriteOperation.Check(path, version));
 
     /// <summary>
-    /// Adds an operation on behalf of a <see cref="WritePart"/>, such as an idempotency record. The part later receives the result.
+    /// Adds an operation on behalf of a <see cref="WriteAttachment"/>, such as an idempotency record. The attachment later receives the
+    /// result.
     /// </summary>
-    internal AtomicWrite Add(WritePart part, WriteOperation operation)
+    internal AtomicWrite Add(WriteAttachment attachment, WriteOperation operation)
     {
-        _parts ??= [];
-        _parts.Add((_operations.Count, part));
+        _attachments ??= [];
+        _attachments.Add((_operations.Count, attachment));
         return Add(operation);
     }
 
-    /// <summary>The <see cref="WritePart"/> that added the operation at this index; null for an ordinary operation.</summary>
-    internal WritePart? PartOf(int operation) => _parts?.Find(entry => entry.Operation == operation).Part;
+    /// <summary>The <see cref="WriteAttachment"/> that added the operation at this index; null for an ordinary operation.</summary>
+    internal WriteAttachment? AttachmentAt(int operation) => _attachments?.Find(entry => entry.Operation == operation).Attachment;
 
-    /// <summary>The znodes that parts create in the operations after this index. ZooKeeper skips these if that operation fails.</summary>
-    internal (string Path, WritePart Part)[] PartCreationsAfter(int operation) =>
+    /// <summary>The znodes that attachments create in the operations after this index. ZooKeeper skips these if that operation fails.</summary>
+    internal (string Path, WriteAttachment Attachment)[] AttachedCreationsAfter(int operation) =>
         [
-            .. (_parts ?? [])
+            .. (_attachments ?? [])
                 .Where(entry => entry.Operation > operation && _operations[entry.Operation] is WriteOperation.Create)
-                .Select(entry => (_operations[entry.Operation].Path, entry.Part)),
+                .Select(entry => (_operations[entry.Operation].Path, entry.Attachment)),
         ];
 
     /// <summary>
-    /// Reports the result to each <see cref="WritePart"/> of this write. After a failure, only the part whose operation failed is notified.
+    /// Reports the result to each <see cref="WriteAttachment"/> of this write. After a failure, only the attachment whose operation failed
+    /// is notified.
     /// </summary>
-    internal void CompleteParts(CommitResult result)
+    internal void CompleteAttachments(CommitResult result)
     {
-        foreach ((int operation, WritePart part) in _parts ?? [])
+        foreach ((int operation, WriteAttachment attachment) in _attachments ?? [])
         {
             if (result.Committed || operation == result.FailedIndex)
             {
-                part.Complete(result);
+                attachment.Complete(result);
             }
         }
     }
@@ -275,18 +277,22 @@ internal sealed record CommitResult(ErrorCode Error, int FailedIndex, long Zxid)
     internal long CommittedAtMs { get; init; }
 
     /// <summary>
-    /// The <see cref="WritePart"/>, such as an idempotency record, whose operation failed; null if no such operation failed.
+    /// The <see cref="WriteAttachment"/>, such as an idempotency record, whose operation failed; null if no such operation failed.
     /// </summary>
-    internal WritePart? Part { get; init; }
+    internal WriteAttachment? Attachment { get; init; }
 
-    /// <summary>The later parts of the write that would have failed like <see cref="Part"/>, because their znodes exist too.</summary>
-    internal IReadOnlyList<WritePart> OtherFailedParts { get; init; } = [];
+    /// <summary>
+    /// The later attachments of the write that would have failed like <see cref="Attachment"/>, because their znodes exist too.
+    /// </summary>
+    internal IReadOnlyList<WriteAttachment> OtherFailedAttachments { get; init; } = [];
 
-    /// <summary>The znodes of <see cref="AtomicWrite.Reread"/> after a rejection, null for a missing one; null if they were not read.</summary>
+    /// <summary>
+    /// The znodes of <see cref="AtomicWrite.Reread"/> after a rejection, null for a missing one; null if they were not read.
+    /// </summary>
     internal IReadOnlyList<NodeData?>? Reread { get; init; }
 
     internal bool Committed => Error == ErrorCode.Ok;
 
     internal static CommitResult Rejected(AtomicWrite write, ErrorCode error, int failedIndex) =>
-        new(error, failedIndex, 0) { Part = write.PartOf(failedIndex) };
+        new(error, failedIndex, 0) { Attachment = write.AttachmentAt(failedIndex) };
 }

@@ -13,12 +13,12 @@ namespace LockService.Store.Commit;
 /// <remarks>
 /// Later attempts leave out the writes that were rejected or cancelled. An attempt whose outcome is unknown is called open. While an
 /// attempt is open, a rejected write is held back instead of being reported to its caller, because the open attempt may have been applied
-/// with that write in it. Only the pipeline's loop uses a batch, except for <see cref="ExpireAt"/>.
+/// with that write in it. Only the pipeline's loop uses a batch, except for <see cref="FailOverdue"/>.
 /// </remarks>
 internal sealed class Batch(List<PendingWrite> writes)
 {
     private readonly PendingWrite[] _all = [.. writes];
-    private readonly List<Attempt> _open = [];
+    private readonly List<BatchAttempt> _open = [];
     private readonly List<(PendingWrite Write, CommitResult Rejection)> _heldBack = [];
 
     /// <summary>Whether an attempt was sent and it is not known whether it was applied.</summary>
@@ -45,7 +45,7 @@ internal sealed class Batch(List<PendingWrite> writes)
     /// Builds the next attempt; null if no write is left and no earlier attempt has an unknown outcome. Such an outcome must be resolved
     /// even if no write is left, so the attempt may be empty.
     /// </summary>
-    internal Attempt? NextAttempt(string sequence, int expectedVersion, long number)
+    internal BatchAttempt? NextAttempt(string sequence, int expectedVersion, long number)
     {
         foreach (PendingWrite write in writes.ToArray())
         {
@@ -55,14 +55,14 @@ internal sealed class Batch(List<PendingWrite> writes)
             }
         }
 
-        return writes.Count > 0 || IsOpen ? new Attempt(sequence, expectedVersion, number, [.. writes]) : null;
+        return writes.Count > 0 || IsOpen ? new BatchAttempt(sequence, expectedVersion, number, [.. writes]) : null;
     }
 
     /// <summary>Records that the attempt's outcome is unknown: it may have been applied, or may still be.</summary>
-    internal void LeaveOpen(Attempt attempt) => _open.Add(attempt);
+    internal void MarkOutcomeUnknown(BatchAttempt attempt) => _open.Add(attempt);
 
     /// <summary>Records that the last attempt was certainly not applied.</summary>
-    internal void NothingDone()
+    internal void MarkNotApplied()
     {
         if (!IsOpen)
         {
@@ -85,7 +85,7 @@ internal sealed class Batch(List<PendingWrite> writes)
         else
         {
             write.Complete(rejection);
-            NothingDone();
+            MarkNotApplied();
         }
     }
 
@@ -98,7 +98,9 @@ internal sealed class Batch(List<PendingWrite> writes)
         }
     }
 
-    /// <summary>Removes the largest write from a batch of <paramref name="size"/> bytes, where ZooKeeper accepts <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Removes the largest write from a batch of <paramref name="size"/> bytes, where ZooKeeper accepts <paramref name="limit"/>.
+    /// </summary>
     internal void RejectLargest(int size, int limit)
     {
         PendingWrite largest = writes.MaxBy(write => write.Write.Bytes)!;
@@ -110,15 +112,15 @@ internal sealed class Batch(List<PendingWrite> writes)
     }
 
     /// <summary>Finds the attempt with this number among those whose outcome is unknown; null if there is none.</summary>
-    internal Attempt? FindOpen(long number) => _open.Find(attempt => attempt.Number == number);
+    internal BatchAttempt? FindOpen(long number) => _open.Find(attempt => attempt.Number == number);
 
     /// <summary>
     /// Completes the writes of the applied attempt with success. Also reports the rejections that <see cref="Reject"/> held back while the
     /// outcome of an attempt was unknown.
     /// </summary>
-    internal void Applied(Attempt attempt, Stat sequence)
+    internal void CompleteApplied(BatchAttempt attempt, Stat sequence)
     {
-        CommitResult result = Attempt.ResultOf(sequence);
+        CommitResult result = BatchAttempt.ResultOf(sequence);
         foreach (PendingWrite write in attempt.Writes)
         {
             write.Complete(result);
@@ -141,11 +143,11 @@ internal sealed class Batch(List<PendingWrite> writes)
     }
 
     /// <summary>Fails the writes whose deadline has passed. Safe to call concurrently with any other method.</summary>
-    internal void ExpireAt(long now)
+    internal void FailOverdue(long now)
     {
         foreach (PendingWrite write in _all)
         {
-            write.ExpireAt(now);
+            write.FailIfOverdue(now);
         }
     }
 }
@@ -153,9 +155,9 @@ internal sealed class Batch(List<PendingWrite> writes)
 /// <summary>
 /// One attempt to commit a batch: a transaction with the write to the sequence znode, followed by the operations of all writes.
 /// </summary>
-internal sealed class Attempt
+internal sealed class BatchAttempt
 {
-    internal Attempt(string sequence, int expectedVersion, long number, PendingWrite[] writes)
+    internal BatchAttempt(string sequence, int expectedVersion, long number, PendingWrite[] writes)
     {
         Number = number;
         Writes = writes;

@@ -30,20 +30,20 @@ namespace LockService.Store.Commit;
 /// </remarks>
 internal sealed partial class BatchSender(
     SessionManager sessions,
-    RequestLimit limit,
+    RequestSizeLimit limit,
     RetryPipelines retries,
     TimeProvider clock,
     ILogger<BatchSender> logger
 )
 {
-    /// <summary>How long a batch waits for a measurement of the <see cref="RequestLimit"/> before it is sent anyway.</summary>
+    /// <summary>How long a batch waits for a measurement of the <see cref="RequestSizeLimit"/> before it is sent anyway.</summary>
     private static readonly TimeSpan s_measurementWait = TimeSpan.FromSeconds(1);
 
     /// <summary>The send times of this instance's latest transactions.</summary>
-    internal SendTimes SendTimes { get; } = new();
+    internal ZxidTimeline Timeline { get; } = new();
 
     /// <summary>Settles a batch: sends it, and resends it as often as necessary, until the outcome of all its writes is known.</summary>
-    internal async Task SettleAsync(PipelineState pipeline, Batch batch, CancellationToken stop)
+    internal async Task SendUntilSettledAsync(PipelineState pipeline, Batch batch, CancellationToken stop)
     {
         try
         {
@@ -51,7 +51,7 @@ internal sealed partial class BatchSender(
             await retries.Writes.ExecuteAsync(token => SendOnCurrentSessionAsync(pipeline, batch, token), stop);
             if (batch.FirstSentAt is { } firstSentAt)
             {
-                pipeline.Metrics.Settled(clock.GetElapsedTime(firstSentAt));
+                pipeline.Metrics.RecordSettled(clock.GetElapsedTime(firstSentAt));
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -74,7 +74,7 @@ internal sealed partial class BatchSender(
     {
         try
         {
-            ZooKeeperClient client = await sessions.ConnectedAsync(cancellationToken);
+            ZooKeeperClient client = await sessions.WaitForClientAsync(cancellationToken);
             bool isSettled = false;
             while (!isSettled)
             {
@@ -102,7 +102,7 @@ internal sealed partial class BatchSender(
     private async Task<bool> SendAsync(ZooKeeperClient client, PipelineState pipeline, Batch batch, CancellationToken cancellationToken)
     {
         await pipeline.Sequence.EnsureAsync(client, cancellationToken);
-        await pipeline.Recent.ReserveAsync(client, pipeline.Sequence.Path, batch.Bytes, cancellationToken);
+        await pipeline.CacheLimiter.ReserveAsync(client, pipeline.Sequence.Path, batch.Bytes, cancellationToken);
         if (MayBeTooLarge(batch))
         {
             await limit.MeasureAsync(s_measurementWait, cancellationToken);
@@ -111,7 +111,7 @@ internal sealed partial class BatchSender(
         batch.RejectOutdated(client);
         int expectedVersion = pipeline.Sequence.Version;
         pipeline.Attempts++;
-        Attempt? attempt = batch.NextAttempt(pipeline.Sequence.Path, expectedVersion, pipeline.Attempts);
+        BatchAttempt? attempt = batch.NextAttempt(pipeline.Sequence.Path, expectedVersion, pipeline.Attempts);
         if (attempt is null)
         {
             return true;
@@ -127,11 +127,11 @@ internal sealed partial class BatchSender(
         if (batch.FirstSentAt is null)
         {
             batch.FirstSentAt = clock.GetTimestamp();
-            pipeline.Metrics.Sent(attempt.Writes, clock);
+            pipeline.Metrics.RecordSent(attempt.Writes, clock);
         }
         else
         {
-            pipeline.Metrics.SentAgain();
+            pipeline.Metrics.RecordResent();
         }
 
         Task<TransactionResult> commit = CommitAttemptAsync(client, batch, attempt, cancellationToken);
@@ -152,10 +152,10 @@ internal sealed partial class BatchSender(
         {
             Stat sequence = result.Parts[0].Stat!.Value;
             Invariant.Check(sequence.Version == expectedVersion + 1, "Each committed batch advances the sequence znode by exactly one.");
-            pipeline.Recent.Committed(pipeline.Sequence.Path, sequence.ModifiedZxid);
+            pipeline.CacheLimiter.RecordCommit(pipeline.Sequence.Path, sequence.ModifiedZxid);
             pipeline.Sequence.Advance();
-            SendTimes.Record(sequence.ModifiedZxid, batch.FirstSentAt.Value);
-            batch.Applied(attempt, sequence);
+            Timeline.Record(sequence.ModifiedZxid, batch.FirstSentAt.Value);
+            batch.CompleteApplied(attempt, sequence);
             return true;
         }
 
@@ -189,7 +189,7 @@ internal sealed partial class BatchSender(
         if (result.Error == ErrorCode.QuotaExceeded)
         {
             // ZooKeeper checks the quota before the version, so this says nothing about the sequence znode or about an earlier attempt.
-            batch.NothingDone();
+            batch.MarkNotApplied();
             throw new RequestRejectedException(result.Error, pipeline.Sequence.Path);
         }
 
@@ -203,7 +203,7 @@ internal sealed partial class BatchSender(
         // so it must have been deleted, usually by another instance's SequenceZnodeSweep, or ZooKeeper's data was replaced.
         Log.SequenceZnodeLost(logger, result.Error);
         pipeline.Sequence.Replace();
-        batch.NothingDone();
+        batch.MarkNotApplied();
         return false;
     }
 
@@ -218,14 +218,14 @@ internal sealed partial class BatchSender(
             return batch.Bytes > ServerProbes.MinRequestLimit / 2;
         }
 
-        return !limit.WasMeasured && batch.Bytes > RequestLimit.SafeBytes;
+        return !limit.WasMeasured && batch.Bytes > RequestSizeLimit.SafeBytes;
     }
 
     /// <summary>Sends the attempt. If no result arrives, records in the batch whether the attempt may have been applied.</summary>
     private static async Task<TransactionResult> CommitAttemptAsync(
         ZooKeeperClient client,
         Batch batch,
-        Attempt attempt,
+        BatchAttempt attempt,
         CancellationToken cancellationToken
     )
     {
@@ -239,12 +239,12 @@ internal sealed partial class BatchSender(
                         or RequestAbandonedException { Outcome: RequestOutcome.Unknown }
             )
         {
-            batch.LeaveOpen(attempt);
+            batch.MarkOutcomeUnknown(attempt);
             throw;
         }
         catch (ZooKeeperException)
         {
-            batch.NothingDone();
+            batch.MarkNotApplied();
             throw;
         }
     }
@@ -270,7 +270,7 @@ internal sealed partial class BatchSender(
         }
 
         pipeline.Sequence.Advance();
-        batch.Applied(attempt, found.Stat);
+        batch.CompleteApplied(attempt, found.Stat);
         Log.Settled(logger, attempt.Writes.Length);
     }
 
@@ -326,9 +326,9 @@ internal sealed partial class BatchSender(
 
 /// <summary>What a commit pipeline carries from one batch to the next.</summary>
 /// <param name="Sequence">The sequence znode. No other pipeline, on any instance, may ever use the same one.</param>
-/// <param name="Recent">The sizes of the recent transactions.</param>
+/// <param name="CacheLimiter">The sizes of the recent transactions.</param>
 /// <param name="Metrics">The pipeline's counts and durations.</param>
-internal sealed record PipelineState(SequenceZnode Sequence, RecentTransactions Recent, PipelineMetrics Metrics)
+internal sealed record PipelineState(SequenceZnode Sequence, CommitLogCacheLimiter CacheLimiter, PipelineMetrics Metrics)
 {
     /// <summary>The number of attempts so far, which is also the number of the latest attempt.</summary>
     internal long Attempts { get; set; }

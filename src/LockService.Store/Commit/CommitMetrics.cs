@@ -118,7 +118,7 @@ internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiti
     internal long Failures(WriteFailure reason) => Interlocked.Read(ref _failures[(int)reason]);
 
     /// <summary>Records the first attempt of a batch.</summary>
-    internal void Sent(IReadOnlyCollection<PendingWrite> writes, TimeProvider clock)
+    internal void RecordSent(IReadOnlyCollection<PendingWrite> writes, TimeProvider clock)
     {
         _writes.Record(writes.Count, _pipeline);
         if (_operations.Enabled)
@@ -136,13 +136,13 @@ internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiti
     }
 
     /// <summary>Records a further attempt of a batch.</summary>
-    internal void SentAgain() => Interlocked.Increment(ref _resends);
+    internal void RecordResent() => Interlocked.Increment(ref _resends);
 
     /// <summary>Records the time until a batch's outcome was known.</summary>
-    internal void Settled(TimeSpan duration) => _duration.Record(duration.TotalSeconds, _pipeline);
+    internal void RecordSettled(TimeSpan duration) => _duration.Record(duration.TotalSeconds, _pipeline);
 
     /// <summary>Counts a write that was not committed.</summary>
-    internal void Failed(WriteFailure reason) => Interlocked.Increment(ref _failures[(int)reason]);
+    internal void RecordFailure(WriteFailure reason) => Interlocked.Increment(ref _failures[(int)reason]);
 }
 
 /// <summary>Why a write was not reported as committed.</summary>

@@ -25,7 +25,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(50);
 
     private readonly BatchSender _sender;
-    private readonly RequestLimit _limit;
+    private readonly RequestSizeLimit _limit;
     private readonly BackgroundWork _background;
     private readonly TimeProvider _clock;
     private readonly PipelineState _state;
@@ -42,7 +42,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
         BatchSender sender,
         PipelineState state,
         WriteQueue waiting,
-        RequestLimit limit,
+        RequestSizeLimit limit,
         BackgroundWork background,
         TimeProvider clock
     )
@@ -53,7 +53,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
         _limit = limit;
         _background = background;
         _clock = clock;
-        _deadlines = new Alarm(background, "timing out writes", s_tick, Expire);
+        _deadlines = new Alarm(background, "timing out writes", s_tick, FailOverdueWrites);
     }
 
     internal void Start() => _loop.RunAlways(_background, "committing writes", s_tick, SendQueuedAsync);
@@ -112,13 +112,13 @@ internal sealed class CommitPipeline : IAsyncDisposable
                     return result;
                 }
 
-                _state.Metrics.Failed(WriteFailure.Rejected);
+                _state.Metrics.RecordFailure(WriteFailure.Rejected);
                 return await WithRereadAsync(result, pending, deadline);
             }
         }
         catch (CoordinationException e)
         {
-            _state.Metrics.Failed(e is OutcomeUnknownException ? WriteFailure.Unknown : WriteFailure.Unavailable);
+            _state.Metrics.RecordFailure(e is OutcomeUnknownException ? WriteFailure.Unknown : WriteFailure.Unavailable);
             throw;
         }
     }
@@ -160,7 +160,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
         }
 
         await _loop.DisposeAsync();
-        _inFlight?.ExpireAt(long.MaxValue);
+        _inFlight?.FailOverdue(long.MaxValue);
         await _sender.DeleteSequenceZnodeAsync(_state);
         await _deadlines.DisposeAsync();
         _waiting.Close();
@@ -171,10 +171,10 @@ internal sealed class CommitPipeline : IAsyncDisposable
     /// While a batch is in flight, the current time, which schedules another check after one tick. Otherwise null: an idle pipeline sends
     /// new writes at once, so no write is waiting.
     /// </returns>
-    private long? Expire(long now)
+    private long? FailOverdueWrites(long now)
     {
-        _waiting.ExpireAt(now);
-        _inFlight?.ExpireAt(now);
+        _waiting.FailOverdue(now);
+        _inFlight?.FailOverdue(now);
         return _inFlight is null ? null : now;
     }
 
@@ -194,7 +194,7 @@ internal sealed class CommitPipeline : IAsyncDisposable
             var batch = new Batch(writes);
             _inFlight = batch;
             _deadlines.SetFor(Deadline.After(s_tick, _clock).Timestamp);
-            await _sender.SettleAsync(_state, batch, stop);
+            await _sender.SendUntilSettledAsync(_state, batch, stop);
             _inFlight = null;
         }
     }

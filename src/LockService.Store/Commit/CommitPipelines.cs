@@ -26,7 +26,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
 
     private readonly CommitMetrics _metrics = new();
     private readonly SessionManager _sessions;
-    private readonly RequestLimit _limit;
+    private readonly RequestSizeLimit _limit;
     private readonly CommitPipeline[] _common;
     private readonly CommitPipeline[] _contended;
     private readonly ContendedResources _collisions;
@@ -37,7 +37,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
 
     public CommitPipelines(
         SessionManager sessions,
-        RequestLimit limit,
+        RequestSizeLimit limit,
         WriteAdmission admission,
         InstanceCount instances,
         BatchSender sender,
@@ -49,7 +49,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
     {
         _sessions = sessions;
         _limit = limit;
-        SendTimes = sender.SendTimes;
+        Timeline = sender.Timeline;
         _options = options;
         _clock = clock;
         _admission = admission;
@@ -62,7 +62,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
         // the pipeline's number, so no two pipelines share a sequence znode.
         CommitPipeline[] NewPipelines(string name, int first, int count, int backlogs)
         {
-            var recent = new RecentTransactions(() =>
+            var cacheLimiter = new CommitLogCacheLimiter(() =>
                 instances.IsKnown ? admission.RecentTransactionBytes(instances.Total) : long.MaxValue
             );
             var pipelines = new CommitPipeline[count];
@@ -70,7 +70,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
             {
                 var sequence = new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{first + i}", options.SequenceZnodeVersions);
                 var waiting = new WriteQueue(MaxWaitingWrites / backlogs, MaxWaitingBytes / backlogs);
-                var state = new PipelineState(sequence, recent, _metrics.For(name, waiting));
+                var state = new PipelineState(sequence, cacheLimiter, _metrics.For(name, waiting));
                 pipelines[i] = new CommitPipeline(sender, state, waiting, limit, background, clock);
             }
 
@@ -82,7 +82,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
     internal static string PathOf(string root) => $"{root}/commit";
 
     /// <summary>The send times of this instance's latest transactions.</summary>
-    internal SendTimes SendTimes { get; }
+    internal ZxidTimeline Timeline { get; }
 
     /// <summary>How long the latest write took, including its wait for a batch; zero before the first write.</summary>
     internal TimeSpan RoundTrip => TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks));
@@ -112,7 +112,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
             throw StoreUnavailableException.Overtaken();
         }
 
-        if (write.Bytes > RequestLimit.SafeBytes)
+        if (write.Bytes > RequestSizeLimit.SafeBytes)
         {
             // Wait for the measurement here, where it delays no other write.
             TimeSpan remaining = deadline.Remaining(_clock);
@@ -147,9 +147,9 @@ internal sealed class CommitPipelines : IAsyncDisposable
             reservation?.RefundRate?.Invoke();
         }
 
-        if (result is { Error: ErrorCode.NodeExists, Part: not null })
+        if (result is { Error: ErrorCode.NodeExists, Attachment: not null })
         {
-            return await WithOtherFailedPartsAsync(result, write, deadline);
+            return await WithOtherFailedAttachmentsAsync(result, write, deadline);
         }
 
         return result;
@@ -188,23 +188,23 @@ internal sealed class CommitPipelines : IAsyncDisposable
     /// After a write has failed on one idempotency record, reports the same failure to its other records that exist. ZooKeeper names only
     /// the first failed operation, so a burst of retries would otherwise cost the write one attempt for each retry.
     /// </summary>
-    private async Task<CommitResult> WithOtherFailedPartsAsync(CommitResult rejection, AtomicWrite write, Deadline deadline)
+    private async Task<CommitResult> WithOtherFailedAttachmentsAsync(CommitResult rejection, AtomicWrite write, Deadline deadline)
     {
-        (string Path, WritePart Part)[] creations = write.PartCreationsAfter(rejection.FailedIndex);
+        (string Path, WriteAttachment Attachment)[] creations = write.AttachedCreationsAfter(rejection.FailedIndex);
         ZooKeeperClient client = Session;
         using var timeout = new CancellationTokenSource(deadline.Remaining(_clock), _clock);
         try
         {
             Stat?[] nodes = await Task.WhenAll(creations.Select(creation => client.ExistsAsync(creation.Path, timeout.Token)));
-            WritePart[] failed = [.. creations.Where((_, i) => nodes[i] is not null).Select(creation => creation.Part)];
-            foreach (WritePart part in failed)
+            WriteAttachment[] failed = [.. creations.Where((_, i) => nodes[i] is not null).Select(creation => creation.Attachment)];
+            foreach (WriteAttachment attachment in failed)
             {
-                part.Complete(rejection);
+                attachment.Complete(rejection);
             }
 
             return rejection with
             {
-                OtherFailedParts = failed,
+                OtherFailedAttachments = failed,
             };
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException or ObjectDisposedException)

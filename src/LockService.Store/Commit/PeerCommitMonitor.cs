@@ -7,14 +7,14 @@ namespace LockService.Store.Commit;
 /// <summary>
 /// Detects whether any other instance has committed a write. Every commit changes a sequence znode, so reading those is enough.
 /// </summary>
-internal sealed class PeerCommitMonitor(StoreReader store, CoordinationOptions options, InstanceLifetime lifetime)
+internal sealed class PeerCommitMonitor(StoreClient store, CoordinationOptions options, InstanceLifetime lifetime)
 {
     private readonly string _parent = CommitPipelines.PathOf(options.Root);
 
     /// <summary>Reads the commit progress of the other instances. Two equal results mean that they committed nothing in between.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<PeerCommitState> ReadAsync(CancellationToken cancellationToken) =>
-        store.ReadAsync(
+        store.RunWithRetriesAsync(
             async (client, token) =>
             {
                 // The parent's ChildrenZxid (pzxid) is part of the result. It changes when a sequence znode is created or deleted, so it

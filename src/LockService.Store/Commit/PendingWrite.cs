@@ -63,7 +63,7 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
     internal void BackToWaiting() => Interlocked.CompareExchange(ref _phase, Waiting, Sent);
 
     /// <summary>Fails the write if its deadline has passed: as not applied if it can be withdrawn, and otherwise as unknown.</summary>
-    internal void ExpireAt(long now)
+    internal void FailIfOverdue(long now)
     {
         if (now < deadline || IsCompleted)
         {
@@ -85,10 +85,10 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
         _result.TrySetCanceled(cancellationToken);
     }
 
-    /// <summary>Reports ZooKeeper's result to the write's <see cref="WritePart"/>s, to its callbacks and to the caller.</summary>
+    /// <summary>Reports ZooKeeper's result to the write's <see cref="WriteAttachment"/>s, to its callbacks and to the caller.</summary>
     internal void Complete(CommitResult result)
     {
-        write.CompleteParts(result);
+        write.CompleteAttachments(result);
         if (result.Committed)
         {
             Admission?.OnCommitted(write, result.Zxid);

@@ -50,7 +50,7 @@ internal interface IReservation : IDisposable
 /// Receives the write and its zxid, even if the caller was cancelled. Runs on the pipeline and must not block.
 /// </param>
 /// <param name="RecentTransactionBytes">
-/// Given the number of instances, returns this instance's budget in bytes for <see cref="RecentTransactions"/>.
+/// Given the number of instances, returns this instance's budget in bytes for <see cref="CommitLogCacheLimiter"/>.
 /// </param>
 internal sealed record WriteAdmission(
     Func<AtomicWrite, CancellationToken, ValueTask<IReservation?>> AdmitAsync,

@@ -42,7 +42,7 @@ internal sealed class SequenceZnode(string pathPrefix, int maxVersion)
         if (!_exists)
         {
             // If the znode already exists, an earlier call created it and the reply was lost.
-            await NodeTree.EnsureAsync(client, Path, default, cancellationToken);
+            await ZnodeCreator.EnsureAsync(client, Path, default, cancellationToken);
             (_exists, Version) = (true, 0);
         }
     }
@@ -72,7 +72,7 @@ internal sealed class SequenceZnode(string pathPrefix, int maxVersion)
     /// </summary>
     internal async Task<(long Number, Stat Stat)?> ReadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        NodeData? node = await StoreReader.GetLatestAsync(client, Path, cancellationToken);
+        NodeData? node = await StoreClient.GetLatestAsync(client, Path, cancellationToken);
         if (node is null || !long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number))
         {
             return null;

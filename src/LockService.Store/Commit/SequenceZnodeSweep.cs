@@ -10,7 +10,7 @@ namespace LockService.Store.Commit;
 /// batch. So a znode is deleted only after this instance has seen it unchanged for <see cref="CoordinationOptions.IdempotencyRetention"/>.
 /// If its owner reconnects after that, the pipeline reports the outcome of its unfinished batch as unknown and continues with a new znode.
 /// </remarks>
-internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipelines, CoordinationOptions options, TimeProvider clock)
+internal sealed class SequenceZnodeSweep(StoreClient store, CommitPipelines pipelines, CoordinationOptions options, TimeProvider clock)
 {
     private const int ChunkSize = 100;
 
@@ -35,7 +35,7 @@ internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipe
                 batch.GetData(path);
             }
 
-            ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
+            ReadBatchResult read = await store.RunWithRetriesAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
             var write = new AtomicWrite(_parent);
             for (int i = 0; i < paths.Length; i++)
             {

@@ -93,19 +93,19 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
         lock (_gate)
         {
             _closed = true;
-            ExpireAt(long.MaxValue);
+            FailOverdue(long.MaxValue);
         }
     }
 
     /// <summary>Fails and removes the writes whose deadline has passed.</summary>
-    internal void ExpireAt(long now)
+    internal void FailOverdue(long now)
     {
         lock (_gate)
         {
             bool anyLeft = false;
             foreach (PendingWrite write in _waiting)
             {
-                write.ExpireAt(now);
+                write.FailIfOverdue(now);
                 anyLeft |= write.IsCompleted;
             }
 

@@ -5,8 +5,8 @@ namespace LockService.Store.Documents;
 
 /// <summary>A document's content together with the znode version at which it was read or written.</summary>
 /// <param name="Content">
-/// Null if the znode is missing or empty. An empty znode is either a removed document (see <see cref="Tombstones"/>), or a counter that the
-/// Python library kazoo has created but not yet set.
+/// Null if the znode is missing or empty. An empty znode is either a removed document (see <see cref="TombstoneSweep"/>), or a counter that
+/// the Python library kazoo has created but not yet set.
 /// </param>
 /// <param name="Version">The znode's version; null if the znode does not exist.</param>
 /// <param name="Zxid">
@@ -32,8 +32,8 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
     /// <summary>
     /// The version of the parent directory at the time of the read; null for a kind whose documents have children
     /// (<see cref="IDocumentPolicy{T}"/>). A deleted and re-created znode restarts at version 0, so a stale write could pass its version
-    /// check (the ABA problem). To prevent that, every deletion increments the directory's version (<see cref="DocumentDeletion"/>), and
-    /// every write to an existing document checks it.
+    /// check (the ABA problem). To prevent that, every deletion increments the directory's version (<see cref="ObsoleteZnodeDeleter"/>),
+    /// and every write to an existing document checks it.
     /// </summary>
     internal int? DirectoryVersion { get; init; }
 

@@ -7,7 +7,7 @@ namespace LockService.Store.Documents;
 
 /// <summary>A document that a transaction reads or changes.</summary>
 internal sealed class DocumentParticipant<T, TOutcome>(
-    DocumentKind<T, TOutcome> kind,
+    DocumentFormat<T, TOutcome> format,
     string path,
     DocumentReader reader,
     Func<DocumentWriter<T, TOutcome>> findWriter
@@ -25,7 +25,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     /// <summary>The state of the document, including earlier changes in this transaction.</summary>
     internal DocumentNode<T> Current { get; private set; }
 
-    internal override IReadOnlyList<string> Nodes { get; } = kind.Policy.NodesOf(path);
+    internal override IReadOnlyList<string> Nodes { get; } = format.Policy.NodesOf(path);
 
     /// <summary>If true, the document is always read, even if this instance knows the state that its last write left.</summary>
     internal bool IgnoresCache { get; set; }
@@ -45,7 +45,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     /// <returns>The change's decision.</returns>
     internal Decision<T, TOutcome> Apply(Func<DocumentNode<T>, Decision<T, TOutcome>> change)
     {
-        Decision<T, TOutcome> applied = change(Read());
+        Decision<T, TOutcome> applied = change(ReadAndRequireUnchanged());
         if (applied.IsEffective)
         {
             _isChanged = true;
@@ -56,7 +56,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     }
 
     /// <summary>Returns <see cref="Current"/>, and makes the transaction conditional on the document's version.</summary>
-    internal DocumentNode<T> Read()
+    internal DocumentNode<T> ReadAndRequireUnchanged()
     {
         _isUsed = true;
         return Current;
@@ -80,7 +80,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        Load(await reader.LoadAsync(kind, Resource, nodes, deadline));
+        Load(await reader.LoadAsync(format, Resource, nodes, deadline));
         IsNewerThanSnapshot = _read.Zxid != nodes[0]?.Stat.ModifiedZxid;
 
         // Cache the state, so that the document's writer need not read it again if this transaction writes nothing.
@@ -89,15 +89,15 @@ internal sealed class DocumentParticipant<T, TOutcome>(
 
     internal override void AddTo(AtomicWrite write)
     {
-        if (_isChanged && (_read.Version is not null || kind.Policy.HasNode(Current.Content)))
+        if (_isChanged && (_read.Version is not null || format.Policy.HasNode(Current.Content)))
         {
-            _written = kind.Policy.PrepareWrite(Current.Content);
-            kind.AddChangeTo(write, Resource, _read, _written);
+            _written = format.Policy.PrepareWrite(Current.Content);
+            format.AddChangeTo(write, Resource, _read, _written);
         }
         else if (_read.Version is not null)
         {
             _written = _read.Content;
-            kind.Policy.AddCheckTo(write, Resource, _read);
+            format.Policy.AddCheckTo(write, Resource, _read);
         }
         else
         {
@@ -109,7 +109,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
 
     internal override void OnCommitted(CommitResult written)
     {
-        _writer.Cache(_isChanged ? kind.After(_read, _written, written) : _read, _session);
+        _writer.Cache(_isChanged ? format.After(_read, _written, written) : _read, _session);
         OnLateCommit(written);
     }
 
@@ -121,7 +121,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     {
         if (_isChanged)
         {
-            kind.Policy.OnCommitted(Resource, _read.Content, _written, written);
+            format.Policy.OnCommitted(Resource, _read.Content, _written, written);
         }
     }
 
@@ -132,19 +132,19 @@ internal sealed class DocumentParticipant<T, TOutcome>(
         bool isResolved = false;
         if (failed != Resource)
         {
-            isResolved = await kind.Policy.TryResolveConflictAsync(Resource, write, rejection, _read.Content, _written, deadline);
+            isResolved = await format.Policy.TryResolveConflictAsync(Resource, write, rejection, _read.Content, _written, deadline);
         }
 
         if (!isResolved)
         {
-            await reader.EnsureDirectoryAsync(kind, deadline);
+            await reader.EnsureDirectoryAsync(format, deadline);
         }
     }
 
     private void Load(DocumentNode<T> document)
     {
         _read = document;
-        Current = document with { Content = kind.Policy.Refresh(document.Content) };
+        Current = document with { Content = format.Policy.Refresh(document.Content) };
         _isUsed = false;
         _isChanged = false;
     }

@@ -9,11 +9,11 @@ namespace LockService.Store.Documents;
 
 /// <summary>Locates, reads and lists the documents of any kind. Stateless.</summary>
 internal sealed class DocumentReader(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     PageReader pages,
     DirectoryIndexes indexes,
-    UnreadableLog unreadable,
+    UnreadableDataLogger unreadable,
     SharedClock sharedClock,
     CoordinationOptions options
 )
@@ -28,72 +28,75 @@ internal sealed class DocumentReader(
     private const int SweptAtOnce = 500;
 
     /// <summary>The parent znode of all documents of a kind.</summary>
-    internal string PathOf<T, TOutcome>(DocumentKind<T, TOutcome> kind) => $"{options.Root}/{kind.Name}";
+    internal string PathOf<T, TOutcome>(DocumentFormat<T, TOutcome> format) => $"{options.Root}/{format.Name}";
 
-    internal string PathOf<T, TOutcome>(DocumentKind<T, TOutcome> kind, string name) => $"{PathOf(kind)}/{ResourceName.ToNode(name)}";
+    internal string PathOf<T, TOutcome>(DocumentFormat<T, TOutcome> format, string name) => $"{PathOf(format)}/{ResourceName.ToNode(name)}";
 
     /// <summary>Creates the kind's directory if it is missing. Safe to retry.</summary>
-    internal Task EnsureDirectoryAsync<T, TOutcome>(DocumentKind<T, TOutcome> kind, Deadline deadline) =>
-        store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, PathOf(kind), kind.DirectoryData, token), deadline);
+    internal Task EnsureDirectoryAsync<T, TOutcome>(DocumentFormat<T, TOutcome> format, Deadline deadline) =>
+        store.RunWithRetriesAsync(
+            (client, token) => ZnodeCreator.EnsureAsync(client, PathOf(format), format.DirectoryData, token),
+            deadline
+        );
 
     /// <summary>Reads the znodes that a change depends on (<see cref="IDocumentPolicy{T}.NodesOf"/>), as one snapshot.</summary>
     internal Task<NodeData?[]> ReadNodesAsync(string[] paths, Freshness freshness, Deadline deadline) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, freshness, token), deadline);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, freshness, token), deadline);
 
     /// <summary>Parses a document's znode and reads its pages. The result can be a newer state (see <see cref="PageReader"/>).</summary>
     /// <returns>Null if the znode does not contain a document of this kind.</returns>
     internal async ValueTask<DocumentNode<T>?> TryLoadAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         ZooKeeperClient client,
         string path,
         NodeData? node,
         CancellationToken cancellationToken
     )
     {
-        (NodeData? loaded, T content) = await pages.LoadAsync(client, path, node, kind.Read, cancellationToken);
-        if (!CanInterpret(kind, content))
+        (NodeData? loaded, T content) = await pages.LoadAsync(client, path, node, format.Read, cancellationToken);
+        if (!CanInterpret(format, content))
         {
-            await sharedClock.KnownAsync(cancellationToken);
+            await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         }
 
-        return kind.TryCreate(loaded, content);
+        return format.TryCreate(loaded, content);
     }
 
-    /// <summary>False while the content waits for the shared clock (<see cref="DocumentKind{T, TOutcome}.NeedsSharedClock"/>).</summary>
-    internal bool CanInterpret<T, TOutcome>(DocumentKind<T, TOutcome> kind, T content) =>
-        !kind.NeedsSharedClock(content) || sharedClock.IsKnown;
+    /// <summary>False while the content waits for the shared clock (<see cref="DocumentFormat{T, TOutcome}.NeedsSharedClock"/>).</summary>
+    internal bool CanInterpret<T, TOutcome>(DocumentFormat<T, TOutcome> format, T content) =>
+        !format.NeedsSharedClock(content) || sharedClock.IsKnown;
 
     /// <summary>Loads a document on the current session; null if the znode does not contain a document of this kind.</summary>
     internal async ValueTask<DocumentNode<T>?> TryLoadAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         string path,
         NodeData? node,
         Deadline deadline
     )
     {
         // Most documents are complete as they were read, and need not pay for a retry pipeline and its timer.
-        bool mayHavePages = kind.MayHavePages && node is not null;
-        if (!mayHavePages && kind.TryParse(node) is { } document && CanInterpret(kind, document.Content))
+        bool mayHavePages = format.MayHavePages && node is not null;
+        if (!mayHavePages && format.TryParse(node) is { } document && CanInterpret(format, document.Content))
         {
             return document;
         }
 
-        return await store.ReadAsync((client, token) => TryLoadAsync(kind, client, path, node, token).AsTask(), deadline);
+        return await store.RunWithRetriesAsync((client, token) => TryLoadAsync(format, client, path, node, token).AsTask(), deadline);
     }
 
     /// <summary>Loads a document from the znodes that a change depends on (<see cref="IDocumentPolicy{T}.NodesOf"/>).</summary>
-    /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>
+    /// <exception cref="UnreadableDataException">The znode does not contain a document of this kind.</exception>
     internal async ValueTask<DocumentNode<T>> LoadAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         string path,
         IReadOnlyList<NodeData?> nodes,
         Deadline deadline
     )
     {
-        DocumentNode<T>? loaded = await TryLoadAsync(kind, path, nodes[0], deadline);
+        DocumentNode<T>? loaded = await TryLoadAsync(format, path, nodes[0], deadline);
         if (loaded is not { } document)
         {
-            throw new WrongKindException(kind.ErrorOf(nodes[0]!));
+            throw new UnreadableDataException(format.ErrorOf(nodes[0]!));
         }
 
         // A directory that does not exist yet will be created with version 0.
@@ -108,21 +111,21 @@ internal sealed class DocumentReader(
 
     /// <summary>Reads a document. Linearizable.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>
+    /// <exception cref="UnreadableDataException">The znode does not contain a document of this kind.</exception>
     internal async Task<DocumentNode<T>> GetAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         string name,
         CancellationToken cancellationToken
     )
     {
         ResourceName.ThrowIfInvalid(name);
-        string path = PathOf(kind, name);
-        return await store.ReadAsync(
+        string path = PathOf(format, name);
+        return await store.RunWithRetriesAsync(
             async (client, token) =>
             {
                 NodeData? node = (await reads.GetDataAsync(client, [path], latest: true, token))[0];
-                DocumentNode<T>? loaded = await TryLoadAsync(kind, client, path, node, token);
-                return loaded ?? throw new WrongKindException(kind.ErrorOf(node!));
+                DocumentNode<T>? loaded = await TryLoadAsync(format, client, path, node, token);
+                return loaded ?? throw new UnreadableDataException(format.ErrorOf(node!));
             },
             cancellationToken
         );
@@ -130,21 +133,21 @@ internal sealed class DocumentReader(
 
     /// <summary>Reads a page of documents: first the names, then the znodes in batches. The page is not a snapshot.</summary>
     internal Task<Page<(string Name, DocumentNode<T> Document)>> ListAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
-        ListPage page,
+        DocumentFormat<T, TOutcome> format,
+        PageRequest page,
         CancellationToken cancellationToken
     ) =>
-        store.ReadAsync(
+        store.RunWithRetriesAsync(
             (client, token) =>
                 page.ReadAsync(
                     indexes,
                     client,
-                    PathOf(kind),
+                    PathOf(format),
                     names =>
                         names
-                            .Chunk(Math.Min(page.ReadAtOnce, kind.ReadAtOnce))
+                            .Chunk(Math.Min(page.ReadAtOnce, format.ReadAtOnce))
                             .ToAsyncEnumerable()
-                            .SelectMany((chunk, stop) => ReadAsync(kind, client, chunk, page, stop)),
+                            .SelectMany((chunk, stop) => ReadAsync(format, client, chunk, page, stop)),
                     item => item.Name,
                     token
                 ),
@@ -158,7 +161,7 @@ internal sealed class DocumentReader(
     /// documents are therefore read separately (<see cref="TryReadMissedAsync"/>), and the snapshot is only taken again if one of them has
     /// changed since. Only a single request is atomic, so a page ends early if its names do not fit into one.
     /// </remarks>
-    /// <param name="kind">The kind of document.</param>
+    /// <param name="format">The kind of document.</param>
     /// <param name="page">The page.</param>
     /// <param name="withRemoved">
     /// Whether to include tombstones: the empty znodes that removed documents leave behind for a few minutes.
@@ -166,19 +169,19 @@ internal sealed class DocumentReader(
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time, or new documents kept changing.</exception>
     internal Task<Page<(string Name, DocumentNode<T> Document)>> ListSnapshotAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
-        ListPage page,
+        DocumentFormat<T, TOutcome> format,
+        PageRequest page,
         bool withRemoved,
         CancellationToken cancellationToken
     ) =>
-        store.ReadAsync(
+        store.RunWithRetriesAsync(
             async (client, token) =>
             {
-                DirectoryIndex? index = await indexes.FindAsync(client, PathOf(kind), token);
+                DirectoryIndex? index = await indexes.FindAsync(client, PathOf(format), token);
                 IEnumerable<string> names;
                 if (index is null)
                 {
-                    names = page.NamesOf(await reads.GetNamesAsync(client, PathOf(kind), token));
+                    names = page.NamesOf(await reads.GetNamesAsync(client, PathOf(format), token));
                 }
                 else
                 {
@@ -188,14 +191,14 @@ internal sealed class DocumentReader(
                 int nameCount = page.ReadAtOnce;
                 for (int attempt = 0; attempt < MaxListAttempts; attempt++)
                 {
-                    int? fitting = FindRequestLimit(kind, client, names.Take(nameCount));
+                    int? fitting = FindRequestLimit(format, client, names.Take(nameCount));
                     nameCount = fitting ?? nameCount;
                     string[] expected = [.. names.Take(nameCount)];
-                    ReadBatch batch = BatchOf(kind, expected).GetData(PathOf(kind));
+                    ReadBatch batch = BatchOf(format, expected).GetData(PathOf(format));
                     ReadBatchResult snapshot;
                     if (index is null)
                     {
-                        batch.GetChildren(PathOf(kind));
+                        batch.GetChildren(PathOf(format));
                         snapshot = await client.ReadAsync(batch, token);
                         names = page.NamesOf(snapshot.Children(expected.Length + 1) ?? []);
                     }
@@ -205,8 +208,8 @@ internal sealed class DocumentReader(
                         // document that existed in the snapshot, unless a sweep has deleted znodes in between. The directory's version
                         // shows that.
                         snapshot = await client.ReadAsync(batch, token);
-                        names = await indexes.ReadNamesAsync(client, PathOf(kind), page, token);
-                        NodeData? directory = (await reads.GetDataAsync(client, [PathOf(kind)], latest: true, token))[0];
+                        names = await indexes.ReadNamesAsync(client, PathOf(format), page, token);
+                        NodeData? directory = (await reads.GetDataAsync(client, [PathOf(format)], latest: true, token))[0];
                         if (directory?.Stat.Version != snapshot.Data(expected.Length)?.Stat.Version)
                         {
                             continue;
@@ -216,10 +219,12 @@ internal sealed class DocumentReader(
                     string[] listed = [.. names.Take(nameCount)];
                     bool isLast = !names.Skip(nameCount).Any();
                     long zxid = HighestZxid(snapshot, znodes: expected.Length + 1);
-                    if (await TryReadMissedAsync(kind, client, [.. listed.Except(expected)], zxid, withRemoved, page, token) is { } missed)
+                    if (
+                        await TryReadMissedAsync(format, client, [.. listed.Except(expected)], zxid, withRemoved, page, token) is { } missed
+                    )
                     {
                         List<(string Name, DocumentNode<T> Document)> inSnapshot = await LoadAllAsync(
-                            kind,
+                            format,
                             client,
                             expected,
                             snapshot,
@@ -247,7 +252,7 @@ internal sealed class DocumentReader(
                 }
 
                 throw new StoreUnavailableException(
-                    $"No consistent snapshot of '{kind.Name}' could be read because new entries kept changing. "
+                    $"No consistent snapshot of '{format.Name}' could be read because new entries kept changing. "
                         + "Retry, or request a smaller page."
                 );
             },
@@ -255,29 +260,30 @@ internal sealed class DocumentReader(
         );
 
     /// <summary>
-    /// Lists the names of all documents, in no particular order. Removed documents that are still <see cref="Tombstones"/> are included.
+    /// Lists the names of all documents, in no particular order. Removed documents that are still <see cref="TombstoneSweep"/> are
+    /// included.
     /// </summary>
     internal async Task<IReadOnlyList<string>> ReadNamesAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         CancellationToken cancellationToken
-    ) => [.. (await store.GetNamesAsync(PathOf(kind), cancellationToken)).Select(ResourceName.OfNode)];
+    ) => [.. (await store.GetNamesAsync(PathOf(format), cancellationToken)).Select(ResourceName.OfNode)];
 
     /// <summary>Reads documents in batches, sorted by name.</summary>
-    /// <param name="kind">The kind of document.</param>
+    /// <param name="format">The kind of document.</param>
     /// <param name="names">The documents to read.</param>
     /// <param name="refused">Called for each document that ZooKeeper does not allow this instance to read.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     internal async IAsyncEnumerable<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAllAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         IEnumerable<string> names,
         Action<string, ErrorCode> refused,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        foreach (string[] chunk in names.Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
+        foreach (string[] chunk in names.Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, format.ReadAtOnce)))
         {
-            ReadBatchResult read = await store.ReadAsync(
-                (client, token) => client.ReadAsync(BatchOf(kind, chunk), token),
+            ReadBatchResult read = await store.RunWithRetriesAsync(
+                (client, token) => client.ReadAsync(BatchOf(format, chunk), token),
                 cancellationToken
             );
             foreach (
@@ -287,23 +293,23 @@ internal sealed class DocumentReader(
                 refused(name, read.Error(index));
             }
 
-            yield return await store.ReadAsync(
-                (client, token) => LoadAllAsync(kind, client, chunk, read, withRemoved: false, page: null, token),
+            yield return await store.RunWithRetriesAsync(
+                (client, token) => LoadAllAsync(format, client, chunk, read, withRemoved: false, page: null, token),
                 cancellationToken
             );
         }
     }
 
     private async ValueTask<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         ZooKeeperClient client,
         string[] names,
-        ListPage? page,
+        PageRequest? page,
         CancellationToken cancellationToken
     )
     {
-        ReadBatchResult read = await client.ReadAsync(BatchOf(kind, names), cancellationToken);
-        return await LoadAllAsync(kind, client, names, read, withRemoved: false, page, cancellationToken);
+        ReadBatchResult read = await client.ReadAsync(BatchOf(format, names), cancellationToken);
+        return await LoadAllAsync(format, client, names, read, withRemoved: false, page, cancellationToken);
     }
 
     /// <summary>Reads documents that a snapshot did not ask for, and returns them as they were at the time of the snapshot.</summary>
@@ -314,12 +320,12 @@ internal sealed class DocumentReader(
     /// </remarks>
     /// <returns>The documents that belong to the snapshot; null if one of them may have changed since.</returns>
     private async Task<List<(string Name, DocumentNode<T> Document)>?> TryReadMissedAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         ZooKeeperClient client,
         string[] names,
         long snapshotZxid,
         bool withRemoved,
-        ListPage page,
+        PageRequest page,
         CancellationToken cancellationToken
     )
     {
@@ -328,7 +334,7 @@ internal sealed class DocumentReader(
             return [];
         }
 
-        ReadBatchResult read = await client.ReadAsync(BatchOf(kind, names), cancellationToken);
+        ReadBatchResult read = await client.ReadAsync(BatchOf(format, names), cancellationToken);
         var newer = new HashSet<string>();
         foreach ((int index, string name) in names.Index())
         {
@@ -349,7 +355,7 @@ internal sealed class DocumentReader(
         }
 
         List<(string Name, DocumentNode<T> Document)> loaded = await LoadAllAsync(
-            kind,
+            format,
             client,
             names,
             read,
@@ -371,12 +377,12 @@ internal sealed class DocumentReader(
             .Max();
 
     /// <summary>How many of the documents fit into one request next to two reads of the directory; null if all of them fit.</summary>
-    private int? FindRequestLimit<T, TOutcome>(DocumentKind<T, TOutcome> kind, ZooKeeperClient client, IEnumerable<string> names)
+    private int? FindRequestLimit<T, TOutcome>(DocumentFormat<T, TOutcome> format, ZooKeeperClient client, IEnumerable<string> names)
     {
-        int bytes = 2 * client.SizeOfRead(PathOf(kind));
+        int bytes = 2 * client.SizeOfRead(PathOf(format));
         foreach ((int index, string name) in names.Index())
         {
-            bytes += client.SizeOfRead(PathOf(kind, name));
+            bytes += client.SizeOfRead(PathOf(format, name));
             if (bytes > ReadOperations.MaxRequestBytes)
             {
                 return index;
@@ -386,35 +392,37 @@ internal sealed class DocumentReader(
         return null;
     }
 
-    private ReadBatch BatchOf<T, TOutcome>(DocumentKind<T, TOutcome> kind, string[] names) =>
-        names.Aggregate(new ReadBatch(), (batch, name) => batch.GetData(PathOf(kind, name)));
+    private ReadBatch BatchOf<T, TOutcome>(DocumentFormat<T, TOutcome> format, string[] names) =>
+        names.Aggregate(new ReadBatch(), (batch, name) => batch.GetData(PathOf(format, name)));
 
     /// <summary>Parses the znodes of a batch. Unreadable ones are left out of the result, logged, and reported to the page.</summary>
     private async Task<List<(string Name, DocumentNode<T> Document)>> LoadAllAsync<T, TOutcome>(
-        DocumentKind<T, TOutcome> kind,
+        DocumentFormat<T, TOutcome> format,
         ZooKeeperClient client,
         string[] names,
         ReadBatchResult read,
         bool withRemoved,
-        ListPage? page,
+        PageRequest? page,
         CancellationToken cancellationToken
     )
     {
         // Load concurrently, so that the reads of the documents' pages are batched instead of taking a round trip each.
         (int Index, string Name)[] present = [.. names.Index().Where(name => read.Error(name.Index) == ErrorCode.Ok)];
         DocumentNode<T>?[] documents = await Task.WhenAll(
-            present.Select(item => TryLoadAsync(kind, client, PathOf(kind, item.Name), read.Data(item.Index), cancellationToken).AsTask())
+            present.Select(item =>
+                TryLoadAsync(format, client, PathOf(format, item.Name), read.Data(item.Index), cancellationToken).AsTask()
+            )
         );
         List<(string Name, DocumentNode<T> Document)> found = [];
         foreach (((int index, string name), DocumentNode<T>? loaded) in present.Zip(documents))
         {
             if (loaded is not { } document)
             {
-                string error = kind.ErrorOf(read.Data(index)!);
-                unreadable.Report(PathOf(kind, name), error);
+                string error = format.ErrorOf(read.Data(index)!);
+                unreadable.Report(PathOf(format, name), error);
                 page?.AddUnreadable(name, error);
             }
-            else if (withRemoved || !kind.IsVacant(document.Content))
+            else if (withRemoved || !format.IsVacant(document.Content))
             {
                 found.Add((name, document));
             }

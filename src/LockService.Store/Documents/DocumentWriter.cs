@@ -22,7 +22,7 @@ namespace LockService.Store.Documents;
 /// <para><paramref name="optimisticCreate"/> is null if an uncached document must always be read first.</para>
 /// </remarks>
 internal sealed class DocumentWriter<T, TOutcome>(
-    DocumentKind<T, TOutcome> kind,
+    DocumentFormat<T, TOutcome> format,
     string path,
     DocumentReader reader,
     CommitPipelines pipelines,
@@ -50,7 +50,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// <summary>The longest time that a change which only adds a waiter is delayed, so that it can be batched with a release.</summary>
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromMilliseconds(50);
 
-    private readonly string[] _nodes = kind.Policy.NodesOf(path);
+    private readonly string[] _nodes = format.Policy.NodesOf(path);
 
     private CachedDocument? _cached = optimisticCreate is { IsEnabled: true }
         ? new(default, pipelines.Session, clock.GetTimestamp())
@@ -76,7 +76,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 records++;
             }
 
-            if (change.EndsWrite || count == kind.Policy.MaxChangesPerWrite || records == MaxRecords)
+            if (change.EndsWrite || count == format.Policy.MaxChangesPerWrite || records == MaxRecords)
             {
                 break;
             }
@@ -91,7 +91,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         await DelayForReleaseAsync();
         using Turn turn = turns.Begin(path);
         AttemptEnd previous = AttemptEnd.Done;
-        while (CurrentBatch.KeepPending(Clock))
+        while (CurrentBatch.PruneToPending(Clock))
         {
             previous = await AttemptAsync(turn, previous, CurrentBatch.FirstDeadline());
         }
@@ -101,8 +101,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
     private async Task<AttemptEnd> AttemptAsync(Turn turn, AttemptEnd previous, Deadline deadline)
     {
         // 1. Read. Changes may be cancelled or time out meanwhile.
-        Basis basis = await ReadBasisAsync(turn, previous, deadline);
-        if (!CurrentBatch.KeepPending(Clock))
+        Basis basis = await TakeTurnAndLoadAsync(turn, previous, deadline);
+        if (!CurrentBatch.PruneToPending(Clock))
         {
             return AttemptEnd.Done;
         }
@@ -124,12 +124,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
 
         // 4. Resolve the conflict.
-        await ResolveAsync(conflict, proposal, turn, deadline);
+        await ResolveConflictAsync(conflict, proposal, turn, deadline);
         return AttemptEnd.Conflict;
     }
 
     /// <summary>Step 1: waits for a turn if one is needed, and takes the state from the cache or from ZooKeeper.</summary>
-    private async ValueTask<Basis> ReadBasisAsync(Turn turn, AttemptEnd previous, Deadline deadline)
+    private async ValueTask<Basis> TakeTurnAndLoadAsync(Turn turn, AttemptEnd previous, Deadline deadline)
     {
         // The read that confirms a rejection needs no turn. If reads outlast a turn, each new turn would yield only cached state again, and
         // the rejection would never be confirmed (a livelock).
@@ -166,7 +166,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     private Proposal Decide(Basis basis)
     {
         var changes = new List<DocumentChange<T>>();
-        DocumentNode<T> document = basis.Document with { Content = kind.Policy.Refresh(basis.Document.Content) };
+        DocumentNode<T> document = basis.Document with { Content = format.Policy.Refresh(basis.Document.Content) };
         foreach (DocumentChange<T> change in CurrentBatch)
         {
             if (change.IsIsolated && changes.Count > 0)
@@ -182,7 +182,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
         }
 
-        return new Proposal(basis, changes, kind.Policy.PrepareWrite(document.Content));
+        return new Proposal(basis, changes, format.Policy.PrepareWrite(document.Content));
     }
 
     /// <summary>Step 3: commits the proposal, and completes its changes.</summary>
@@ -212,7 +212,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
             // the rejection only if the state was read; otherwise the next attempt reads it and decides again.
             if (!proposal.Basis.IsCached)
             {
-                proposal.Changes.Reject(e);
+                proposal.Changes.FailOrIsolate(e);
             }
 
             return null;
@@ -230,7 +230,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <summary>Step 4: replays the requests that turned out to be retries, or prepares the next attempt.</summary>
-    private async Task ResolveAsync(Conflict conflict, Proposal proposal, Turn turn, Deadline deadline)
+    private async Task ResolveConflictAsync(Conflict conflict, Proposal proposal, Turn turn, Deadline deadline)
     {
         if (CurrentBatch.TryReplay(conflict.Rejection))
         {
@@ -239,13 +239,13 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
         if (HasLostRace(conflict))
         {
-            turn.OnConflict(kind.Policy.IsUrgent(proposal.After));
+            turn.OnConflict(format.Policy.IsUrgent(proposal.After));
         }
 
         await RemoveCauseAsync(conflict, proposal, deadline);
         if (conflict.Rejection.Reread is { } nodes)
         {
-            DocumentNode<T> current = await reader.LoadAsync(kind, path, nodes, deadline);
+            DocumentNode<T> current = await reader.LoadAsync(format, path, nodes, deadline);
             Cache(current, proposal.Basis.Session);
         }
     }
@@ -256,7 +256,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// delayed write from before the expiry could still bring it back. The version check rules out both.
     /// </remarks>
     private bool WritesZnode(Proposal proposal) =>
-        (proposal.IsEffective || proposal.HasExpired) && (proposal.Before.Version is not null || kind.Policy.HasNode(proposal.After));
+        (proposal.IsEffective || proposal.HasExpired) && (proposal.Before.Version is not null || format.Policy.HasNode(proposal.After));
 
     /// <returns>Null if there is nothing to change.</returns>
     private AtomicWrite? BuildWrite(Proposal proposal)
@@ -270,12 +270,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
         {
             Session = proposal.Basis.Session,
             IsExempt = proposal.Changes.TrueForAll(static change => change.IsExempt),
-            OnLateCommit = late => kind.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, late),
+            OnLateCommit = late => format.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, late),
             Reread = _nodes,
         };
         if (WritesZnode(proposal))
         {
-            kind.AddChangeTo(write, path, proposal.Before, proposal.After);
+            format.AddChangeTo(write, path, proposal.Before, proposal.After);
         }
 
         foreach (DocumentChange<T> change in proposal.Changes)
@@ -296,8 +296,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
             _busyUntil = Deadline.After(s_maxDelay, Clock);
         }
 
-        Cache(kind.After(proposal.Before, proposal.After, written), proposal.Basis.Session);
-        kind.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, written);
+        Cache(format.After(proposal.Before, proposal.After, written), proposal.Basis.Session);
+        format.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, written);
         foreach (DocumentChange<T> change in proposal.Changes)
         {
             change.TrySetResult(written);
@@ -323,12 +323,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
         reader.OnWriteFailed(path, conflict.FailedPath);
         if (rejection.Error is not (ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty))
         {
-            throw new StoreUnavailableException($"ZooKeeper rejected a write to {kind.Name}: {rejection.Error}.");
+            throw new StoreUnavailableException($"ZooKeeper rejected a write to {format.Name}: {rejection.Error}.");
         }
 
         if (conflict.FailedPath != path)
         {
-            bool isResolved = await kind.Policy.TryResolveConflictAsync(
+            bool isResolved = await format.Policy.TryResolveConflictAsync(
                 path,
                 write,
                 rejection,
@@ -345,7 +345,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         optimisticCreate?.RecordConflict(rejection.Error == ErrorCode.NodeExists);
         if (rejection.Error == ErrorCode.NoNode && proposal.Before.Version is null)
         {
-            await reader.EnsureDirectoryAsync(kind, deadline);
+            await reader.EnsureDirectoryAsync(format, deadline);
         }
     }
 
@@ -368,8 +368,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
         // If the lock has had only one holder, it is probably uncontended, and that holder has released it through another instance. A
         // write from the cached state would then fail, and delay the other writes in its batch. So check the state first.
         Deadline deadline = CurrentBatch.FirstDeadline();
-        bool expectsRelease = kind.Policy.IsAboutToChange(path, cached.Document.Content);
-        bool isDoubtful = (expectsRelease || cached.Document.Version == 0) && !kind.Policy.IsWatched(cached.Document.Content);
+        bool expectsRelease = format.Policy.IsAboutToChange(path, cached.Document.Content);
+        bool isDoubtful = (expectsRelease || cached.Document.Version == 0) && !format.Policy.IsWatched(cached.Document.Content);
         bool delays = expectsRelease && !_busyUntil.HasPassed(Clock);
         Task collecting = Task.CompletedTask;
         if (delays)
@@ -397,7 +397,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         {
             DocumentNode<T> current = await ReadAsync(Freshness.Session, deadline);
             bool isUnused = Interlocked.CompareExchange(ref _cached, EntryFor(current, cached.Session), cached) == cached;
-            if (isUnused && !kind.Policy.IsAboutToChange(path, current.Content))
+            if (isUnused && !format.Policy.IsAboutToChange(path, current.Content))
             {
                 StopCollecting();
             }
@@ -425,7 +425,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         known is not null
         && known.Session == Session
         && Clock.GetElapsedTime(known.At) < s_cacheLifetime
-        && reader.CanInterpret(kind, known.Document.Content);
+        && reader.CanInterpret(format, known.Document.Content);
 
     /// <summary>Caches the state of the document after a read or a write.</summary>
     /// <param name="document">The state.</param>
@@ -435,7 +435,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// <returns>Null if the state must not be cached.</returns>
     private CachedDocument? EntryFor(DocumentNode<T> document, ZooKeeperClient session)
     {
-        bool mayBeCached = document.CanBeTrusted || (kind.Policy.IsUsuallyAbsent && document.Version is null);
+        bool mayBeCached = document.CanBeTrusted || (format.Policy.IsUsuallyAbsent && document.Version is null);
         return mayBeCached ? new(document, session, Clock.GetTimestamp()) : null;
     }
 
@@ -451,7 +451,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     private async Task<DocumentNode<T>> ReadAsync(Freshness freshness, Deadline deadline)
     {
         NodeData?[] nodes = await reader.ReadNodesAsync(_nodes, freshness, deadline);
-        return await reader.LoadAsync(kind, path, nodes, deadline);
+        return await reader.LoadAsync(format, path, nodes, deadline);
     }
 
     /// <summary>How an attempt ended, which determines how the next attempt reads the document.</summary>

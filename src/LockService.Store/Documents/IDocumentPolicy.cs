@@ -5,7 +5,7 @@ namespace LockService.Store.Documents;
 /// <summary>
 /// Everything about writing a document that a pure decision cannot know: which znodes store it, how a stale write is made to fail even if the
 /// document was deleted and re-created (the ABA problem), and when to write. Documents with leases have their own policy, and all others
-/// use <see cref="PlainPolicy{T}"/>.
+/// use <see cref="ChildlessDocumentPolicy{T}"/>.
 /// </summary>
 internal interface IDocumentPolicy<T>
 {

@@ -35,7 +35,9 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     private readonly BackgroundLoop _loop = new();
     private readonly TaskCompletionSource _live = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The pending calls of <see cref="CaptureAsync"/>. Also the lock for itself and for <see cref="_captureRequested"/>.</summary>
+    /// <summary>
+    /// The pending calls of <see cref="CaptureAsync"/>. Also the lock for itself and for <see cref="_captureRequested"/>.
+    /// </summary>
     private readonly LinkedList<Action> _captures = [];
     private TaskCompletionSource _captureRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -125,7 +127,7 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
 
     private async Task RunAsync(SessionManager sessions, BatchedReads reads, CancellationToken stop)
     {
-        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        ZooKeeperClient client = await sessions.WaitForClientAsync(stop);
         using PersistentWatch watch = await client.AddWatchAsync(directory, cancellationToken: stop);
         DirectoryListing? listing = await reads.ListAsync(client, directory, latest: true, stop);
         Reset(await ReadAsync(client, reads, ["", .. listing?.Names ?? []]));

@@ -148,7 +148,7 @@ internal sealed class FeedRegistry<TEvent>(
 
     private async Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        WorkSlot.Release();
+        LoadSheddingSlot.Release();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.Draining);
         await task.WaitAsync(timeout, clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

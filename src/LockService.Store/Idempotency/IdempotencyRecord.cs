@@ -12,7 +12,7 @@ namespace LockService.Store.Idempotency;
 /// </summary>
 /// <param name="parent">The path <c>&lt;root&gt;/idempotency</c>. Records are spread over its child directories, the shards.</param>
 /// <param name="request">The request.</param>
-internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : WritePart
+internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : WriteAttachment
 {
     private readonly string? _account = StoreAccount.CurrentId;
 
@@ -33,9 +33,9 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : W
     internal bool WasFound { get; set; }
 
     /// <summary>
-    /// If true, <see cref="AddTo"/> only checks that the record does not exist. A request with several writes sets this for all but the last.
-    /// Only the last may leave the record, or a retry would report unfinished work as done. But every write must fail once a retry has
-    /// finished, or a stalled attempt would continue on data that the client has stored since.
+    /// If true, <see cref="AddTo"/> only checks that the record does not exist. A request with several writes sets this for all but the
+    /// last. Only the last may leave the record, or a retry would report unfinished work as done. But every write must fail once a retry
+    /// has finished, or a stalled attempt would continue on data that the client has stored since.
     /// </summary>
     internal bool IsProvisional { get; set; }
 

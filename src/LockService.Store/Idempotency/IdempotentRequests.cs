@@ -41,7 +41,7 @@ namespace LockService.Store.Idempotency;
 /// </para>
 /// </remarks>
 internal sealed class IdempotentRequests(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     StoreQuotas quotas,
     CoordinationOptions options,
@@ -159,7 +159,7 @@ internal sealed class IdempotentRequests(
     {
         if (!_knownShards.ContainsKey(path))
         {
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, path, default, token), deadline);
+            await store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, path, default, token), deadline);
             _knownShards.TryAdd(path, true);
         }
     }
@@ -188,7 +188,7 @@ internal sealed class IdempotentRequests(
             bool readsFirst = true;
             if (key.IsSingleWrite)
             {
-                readsFirst = _retries.IsLikelyRetry(key);
+                readsFirst = _retries.PredictAndRemember(key);
             }
 
             StoredOutcome? outcome = null;
@@ -243,7 +243,7 @@ internal sealed class IdempotentRequests(
             }
             catch (JsonException)
             {
-                throw WrongKindException.UnreadableRecord("the earlier request with this idempotency key, which was applied");
+                throw UnreadableDataException.UnreadableRecord("the earlier request with this idempotency key, which was applied");
             }
         }
         catch (IdempotencyMismatchException)
@@ -296,10 +296,10 @@ internal sealed class IdempotentRequests(
     }
 
     private Task<StoredOutcome?> FindAsync(IdempotencyRecord record, Deadline deadline) =>
-        store.ReadAsync(async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token)), deadline);
+        store.RunWithRetriesAsync(async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token)), deadline);
 
     private Task<StoredOutcome?> FindInSyncAsync(IdempotencyRecord record) =>
-        store.ReadAsync(
+        store.RunWithRetriesAsync(
             async (client, token) =>
             {
                 NodeData?[] nodes = await reads.GetDataAsync(client, [record.Path], latest: true, token);

@@ -9,7 +9,7 @@ namespace LockService.Store.Idempotency;
 /// listed only when its children have changed. The quota on records also bounds this index, which needs about 120 bytes per record. Not
 /// thread-safe.
 /// </summary>
-internal sealed class RecordIndex(StoreReader store, CoordinationOptions options)
+internal sealed class RecordIndex(StoreClient store, CoordinationOptions options)
 {
     private const int ShardsPerListing = 16;
     private const int MaxBytesPerRead = 2 * 1024 * 1024;
@@ -73,7 +73,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
 
         foreach (Shard[] shards in changed.Chunk(ShardsPerListing))
         {
-            await ListAsync(shards, claim, cancellationToken);
+            await RefreshShardsAsync(shards, claim, cancellationToken);
         }
 
         return zxid;
@@ -110,7 +110,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     /// <summary>Removes a record that the sweeper has deleted.</summary>
     internal void Remove(ExpiredRecord record) => _shards[record.ShardPath].Entries.Remove(record.Name);
 
-    private async Task ListAsync(Shard[] shards, int claim, CancellationToken cancellationToken)
+    private async Task RefreshShardsAsync(Shard[] shards, int claim, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
         foreach (Shard shard in shards)
@@ -146,7 +146,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
                 bytes += Math.Max(unread[next].MaxBytes, RecordTotals.SmallRecordBytes);
             }
 
-            await ReadRecordsAsync(unread[first..next], claim, cancellationToken);
+            await LoadRecordsAsync(unread[first..next], claim, cancellationToken);
         }
 
         for (int i = 0; i < shards.Length; i++)
@@ -157,14 +157,14 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
 
     private async Task<int[]> ReadSizesAsync(Shard shard, string[] names, CancellationToken cancellationToken)
     {
-        Stat?[] stats = await store.ReadAsync(
+        Stat?[] stats = await store.RunWithRetriesAsync(
             (client, token) => Task.WhenAll(names.Select(name => client.ExistsAsync($"{shard.Path}/{name}", token))),
             cancellationToken
         );
         return [.. stats.Select(stat => stat?.DataLength ?? 0)];
     }
 
-    private async Task ReadRecordsAsync(List<Unread> records, int claim, CancellationToken cancellationToken)
+    private async Task LoadRecordsAsync(List<Unread> records, int claim, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
         foreach (Unread record in records)
@@ -195,7 +195,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     private async Task<ReadBatchResult> ReadAsync(ReadBatch batch, int count, int claim, CancellationToken cancellationToken)
     {
         batch.GetData(_parent);
-        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
+        ReadBatchResult read = await store.RunWithRetriesAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
         if (read.Data(count)?.Stat.Version != claim)
         {
             throw new StoreUnavailableException("Another instance has taken over the expiry of idempotency records.");

@@ -13,7 +13,9 @@ namespace LockService.Store.Idempotency;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>, and continue from the <see cref="RecordAges"/> in it.</item>
+/// <item>
+/// Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>, and continue from the <see cref="RecordAges"/> in it.
+/// </item>
 /// <item>Refresh the <see cref="RecordIndex"/>.</item>
 /// <item>Delete the expired records. The same transaction writes the reduced totals to the parent, conditional on its version.</item>
 /// <item>Publish the totals and the ages if step 3 did not, unless there are no records and nothing has changed.</item>
@@ -25,7 +27,7 @@ namespace LockService.Store.Idempotency;
 /// </para>
 /// </remarks>
 internal sealed class RecordSweeper(
-    StoreReader store,
+    StoreClient store,
     CommitPipelines pipelines,
     CoordinationOptions options,
     TimeProvider clock,
@@ -61,7 +63,7 @@ internal sealed class RecordSweeper(
     internal async Task SweepAsync(CancellationToken cancellationToken)
     {
         ReadBatch batch = new ReadBatch().GetData(_parent).GetChildren(_parent);
-        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
+        ReadBatchResult read = await store.RunWithRetriesAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
         if (read.Data(0) is not { } parent)
         {
             Resign();
@@ -121,7 +123,7 @@ internal sealed class RecordSweeper(
     private async Task WriteParentAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
     {
         _claim = null;
-        await store.ReadAsync((client, token) => client.SetDataAsync(_parent, data, version, token), cancellationToken);
+        await store.RunWithRetriesAsync((client, token) => client.SetDataAsync(_parent, data, version, token), cancellationToken);
         _claim = version + 1;
     }
 

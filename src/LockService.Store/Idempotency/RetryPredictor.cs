@@ -20,7 +20,7 @@ internal sealed class RetryPredictor(TimeProvider clock)
     private static string Account => StoreAccount.CurrentId ?? "";
 
     /// <summary>Returns the guess, and remembers the key.</summary>
-    internal bool IsLikelyRetry(KeyedRequest key)
+    internal bool PredictAndRemember(KeyedRequest key)
     {
         bool wasKnown = Remember(key);
         return wasKnown || _replayingAccounts.Contains(Account);

@@ -44,7 +44,9 @@ internal sealed partial class InstanceLifetime(BackgroundWork background, TimePr
     /// <summary>Checks are counted instead of time, so that a pause of this process does not count as time without ZooKeeper.</summary>
     private long _failedChecks;
 
-    /// <summary>Like <see cref="_failedChecks"/>, but includes slow checks. A good check only subtracts one, so that flapping adds up.</summary>
+    /// <summary>
+    /// Like <see cref="_failedChecks"/>, but includes slow checks. A good check only subtracts one, so that flapping adds up.
+    /// </summary>
     private long _slowChecks;
     private TimeSpan _probationLeft;
     private volatile InstanceHealth _health;
@@ -78,7 +80,7 @@ internal sealed partial class InstanceLifetime(BackgroundWork background, TimePr
     internal void Start(Func<bool> isReady, Func<bool> isSlow) =>
         _loop.RunEvery(background, "checking the instance's health", s_checkInterval, _ =>
         {
-            Check(isReady(), isSlow());
+            UpdateHealth(isReady(), isSlow());
             return Task.CompletedTask;
         });
 
@@ -91,7 +93,7 @@ internal sealed partial class InstanceLifetime(BackgroundWork background, TimePr
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    private void Check(bool isReady, bool isSlow)
+    private void UpdateHealth(bool isReady, bool isSlow)
     {
         long limit = (long)(s_unreadyLimit / s_checkInterval);
         _failedChecks = isReady ? 0 : _failedChecks + 1;

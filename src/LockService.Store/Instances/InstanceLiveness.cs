@@ -16,7 +16,7 @@ namespace LockService.Store.Instances;
 /// </code>
 /// <para>Thread-safe.</para>
 /// </remarks>
-internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, BackgroundWork background, CoordinationOptions options)
+internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, BackgroundWork background, CoordinationOptions options)
 {
     private readonly string _parent = PathOf(options.Root);
     private readonly Lock _gate = new();
@@ -27,7 +27,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Ba
 
     /// <summary>Returns the name of this instance's znode for the current session, creating it if necessary.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    internal Task<string> GetOwnIdAsync(Deadline deadline)
+    internal Task<string> GetOrCreateOwnIdAsync(Deadline deadline)
     {
         lock (_gate)
         {
@@ -37,7 +37,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Ba
             }
         }
 
-        return store.ReadAsync((client, token) => GetOwnIdAsync(client).WaitAsync(token), deadline);
+        return store.RunWithRetriesAsync((client, token) => GetOrCreateOwnIdAsync(client).WaitAsync(token), deadline);
     }
 
     /// <summary>Forgets this instance's znode, which was or will be deleted, so that the next call creates a new one.</summary>
@@ -61,9 +61,9 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Ba
     /// session of the waiter's instance has ended for good: the read is linearizable, and names are never reused.
     /// </summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    internal Task<IReadOnlySet<string>> ListAliveAsync(Deadline deadline) => store.ReadAsync(ListAliveAsync, deadline);
+    internal Task<IReadOnlySet<string>> ListAliveAsync(Deadline deadline) => store.RunWithRetriesAsync(ListAliveAsync, deadline);
 
-    private Task<string> GetOwnIdAsync(ZooKeeperClient client)
+    private Task<string> GetOrCreateOwnIdAsync(ZooKeeperClient client)
     {
         TaskCompletionSource<string> name;
         string id;
@@ -97,7 +97,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Ba
             }
             catch (RequestRejectedException e) when (e.Code == ErrorCode.NoNode)
             {
-                await NodeTree.EnsureAsync(client, _parent, default, CancellationToken.None);
+                await ZnodeCreator.EnsureAsync(client, _parent, default, CancellationToken.None);
                 await client.CreateAsync($"{_parent}/{name}", default, CreateMode.Ephemeral);
             }
 

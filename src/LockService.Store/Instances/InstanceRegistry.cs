@@ -6,8 +6,8 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Instances;
 
 /// <summary>
-/// Registers this instance with the ephemeral znode <c>&lt;root&gt;/instances/&lt;id&gt;</c>, and elects the instance with the lowest name to
-/// run the sweeps. It sweeps at start-up, whenever an instance joins or leaves, and at every interval. Two instances may briefly both
+/// Registers this instance with the ephemeral znode <c>&lt;root&gt;/instances/&lt;id&gt;</c>, and elects the instance with the lowest name
+/// to run the sweeps. It sweeps at start-up, whenever an instance joins or leaves, and at every interval. Two instances may briefly both
 /// consider themselves elected, which is harmless.
 /// </summary>
 /// <remarks>
@@ -18,7 +18,7 @@ namespace LockService.Store.Instances;
 /// </remarks>
 internal sealed class InstanceRegistry(
     SessionManager sessions,
-    Sweeps sweeps,
+    SweepRunner sweeps,
     InstanceCount count,
     InstanceLifetime lifetime,
     InstanceLiveness liveness,
@@ -112,7 +112,7 @@ internal sealed class InstanceRegistry(
                 await Task.Delay(Timeout.InfiniteTimeSpan, clock, interrupt.Token);
             }
 
-            ZooKeeperClient client = await sessions.ConnectedAsync(interrupt.Token);
+            ZooKeeperClient client = await sessions.WaitForClientAsync(interrupt.Token);
             _name = name;
             await RegisterAsync(client, interrupt.Token);
             await ElectAndWatchAsync(client, interrupt.Token);
@@ -138,7 +138,7 @@ internal sealed class InstanceRegistry(
 
     private async Task RegisterAsync(ZooKeeperClient client, CancellationToken stop)
     {
-        await NodeTree.EnsureAsync(client, _parent, default, stop);
+        await ZnodeCreator.EnsureAsync(client, _parent, default, stop);
         string path = $"{_parent}/{_name}";
         Stat? current = await client.ExistsAsync(path, stop);
         if (current is { } stat && stat.EphemeralOwner != client.SessionId)

@@ -30,11 +30,11 @@ namespace LockService.Store.Instances;
 /// (step 2). An unsynchronized instance writes that time and is synchronized.</item>
 /// </list>
 /// <para>
-/// Callers wait for <see cref="KnownAsync"/>, record start times with <see cref="Latest"/> and check end times against <see cref="Now"/>.
-/// The uncertainty of step 3 then only lengthens a duration. The difference between synchronized instances can still shorten one. An
-/// instance lags behind the writer by two round trips. If a lagging instance becomes the writer, the others keep their lead, even after a
-/// slow network has recovered. Only a lead above 250 ms (<see cref="BackupTickMs"/> minus <see cref="TickMs"/>) is reliably corrected,
-/// because the instance that is ahead then writes first.
+/// Callers wait for <see cref="EnsureSynchronizedAsync"/>, record start times with <see cref="Latest"/> and check end times against
+/// <see cref="Now"/>. The uncertainty of step 3 then only lengthens a duration. The difference between synchronized instances can still
+/// shorten one. An instance lags behind the writer by two round trips. If a lagging instance becomes the writer, the others keep their
+/// lead, even after a slow network has recovered. Only a lead above 250 ms (<see cref="BackupTickMs"/> minus <see cref="TickMs"/>) is
+/// reliably corrected, because the instance that is ahead then writes first.
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>
@@ -43,7 +43,7 @@ internal sealed class SharedClock(
     CoordinationOptions options,
     TimeProvider clock,
     BackgroundWork background,
-    UnreadableLog unreadable
+    UnreadableDataLogger unreadable
 ) : IAsyncDisposable
 {
     /// <summary>How far an instance may extrapolate beyond the written value.</summary>
@@ -88,7 +88,7 @@ internal sealed class SharedClock(
     private const char QuestionMark = '?';
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(250);
-    private static readonly string s_unreadableError = WrongKindException.UnreadableRecord("the shared clock").Message;
+    private static readonly string s_unreadableError = UnreadableDataException.UnreadableRecord("the shared clock").Message;
 
     private readonly string _path = $"{options.Root}/clock";
     private readonly BackgroundLoop _loop = new();
@@ -133,9 +133,9 @@ internal sealed class SharedClock(
     }
 
     /// <summary>
-    /// An upper bound of the shared time in milliseconds, for recording the start of a duration after <see cref="KnownAsync"/>. It normally
-    /// equals <see cref="Now"/>. When this instance is no longer synchronized, <see cref="Now"/> stops but this value keeps running,
-    /// because the time may still be advancing on the other instances.
+    /// An upper bound of the shared time in milliseconds, for recording the start of a duration after
+    /// <see cref="EnsureSynchronizedAsync"/>. It normally equals <see cref="Now"/>. When this instance is no longer synchronized,
+    /// <see cref="Now"/> stops but this value keeps running, because the time may still be advancing on the other instances.
     /// </summary>
     internal long Latest => _estimate is { } estimate ? Math.Max(LocalMs() + estimate.MaxOffsetMs, Now) : Now + MaxLeadMs;
 
@@ -152,7 +152,7 @@ internal sealed class SharedClock(
 
     /// <summary>Waits until this instance is synchronized. Starts the clock if no instance has needed it yet.</summary>
     /// <exception cref="StoreUnavailableException">The instance was not synchronized within the deadline of a request.</exception>
-    internal async Task KnownAsync(CancellationToken cancellationToken)
+    internal async Task EnsureSynchronizedAsync(CancellationToken cancellationToken)
     {
         _needed.TrySetResult();
         var deadline = Deadline.After(options.StoreDeadline, clock);
@@ -171,7 +171,8 @@ internal sealed class SharedClock(
         }
         catch (TimeoutException e)
         {
-            // A WrongKindException would make callers treat their own record as unreadable, and abandon a cleanup or report a lost lease.
+            // A UnreadableDataException would make callers treat their own record as unreadable, and abandon a cleanup or report a lost
+            // lease.
             throw new StoreUnavailableException(
                 _isUnreadable ? s_unreadableError : "This instance could not synchronize its clock through the store in time.",
                 e
@@ -188,7 +189,7 @@ internal sealed class SharedClock(
     /// <summary>Reads the znode once, then waits for it to change or writes it.</summary>
     private async Task StepAsync(Func<bool> elected, CancellationToken stop)
     {
-        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        ZooKeeperClient client = await sessions.WaitForClientAsync(stop);
         if (!_needed.Task.IsCompleted)
         {
             await WaitUntilNeededAsync(client, stop);
@@ -330,7 +331,7 @@ internal sealed class SharedClock(
         long value = Math.Max(1, Now);
         long sentAt = LocalMs();
         byte[] data = Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture));
-        bool isCreated = await NodeTree.EnsureAsync(client, _path, data, stop);
+        bool isCreated = await ZnodeCreator.EnsureAsync(client, _path, data, stop);
         if (!isCreated)
         {
             return;

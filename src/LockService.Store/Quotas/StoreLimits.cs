@@ -49,8 +49,8 @@ internal sealed class StoreLimits(CoordinationOptions options)
     internal long DataBytes => BytesFor(QuotaClass.Data);
 
     /// <summary>
-    /// The number of leased, delayed and dead messages above which a queue's deliveries are of class <see cref="QuotaClass.Backlog"/>. Their
-    /// znodes, two for each, then take a tenth of the capacity that is kept for the other queues.
+    /// The number of leased, delayed and dead messages above which a queue's deliveries are of class <see cref="QuotaClass.Backlog"/>.
+    /// Their znodes, two for each, then take a tenth of the capacity that is kept for the other queues.
     /// </summary>
     internal long BacklogMessages => ShareOf(BytesFor(QuotaClass.Existing) - BytesFor(QuotaClass.Backlog)) / 10 / (2 * ZnodeBytes);
 
@@ -103,7 +103,7 @@ internal sealed class StoreLimits(CoordinationOptions options)
 
     /// <summary>
     /// The most bytes that one instance's writes may occupy in a ZooKeeper server's cache of recent transactions
-    /// (<see cref="RecentTransactions"/>). Unlimited for the embedded store, which has no such cache.
+    /// (<see cref="CommitLogCacheLimiter"/>). Unlimited for the embedded store, which has no such cache.
     /// </summary>
     internal long RecentTransactionBytes(int instances) => IsEmbedded ? long.MaxValue : MemoryBytes / 25 / instances;
 

@@ -49,7 +49,7 @@ internal sealed class StoreQuotas
     private readonly ConcurrentDictionary<string, ThrottledCleanup> _cleanups = new();
 
     public StoreQuotas(
-        StoreReader store,
+        StoreClient store,
         InstanceCount instances,
         CoordinationOptions options,
         BackgroundWork background,
@@ -169,12 +169,12 @@ internal sealed class StoreQuotas
         {
             if (write.StoresData(i))
             {
-                Count(write.Operations[i], zxid);
+                RecordUsage(write.Operations[i], zxid);
             }
         }
     }
 
-    private void Count(WriteOperation operation, long zxid)
+    private void RecordUsage(WriteOperation operation, long zxid)
     {
         string? account = Limited(operation.Charge.Account);
         var znode = new UsageSample(operation.Path, zxid, IsData: false);

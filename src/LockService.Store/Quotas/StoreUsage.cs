@@ -29,7 +29,7 @@ internal sealed partial class StoreUsage
     /// </summary>
     private static readonly TimeSpan s_maxAgeToReject = TimeSpan.FromMilliseconds(50);
 
-    private readonly StoreReader _store;
+    private readonly StoreClient _store;
     private readonly string _root;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
@@ -45,10 +45,10 @@ internal sealed partial class StoreUsage
     private string? _statisticsPath;
     private bool _isDenied;
 
-    internal StoreUsage(StoreReader store, string root, BackgroundWork background, TimeProvider clock, ILogger<StoreUsage> logger)
+    internal StoreUsage(StoreClient store, string root, BackgroundWork background, TimeProvider clock, ILogger<StoreUsage> logger)
     {
         (_store, _root, _clock, _logger) = (store, root, clock, logger);
-        _refresh = new SharedRefresh(background, ReadAsync);
+        _refresh = new SharedRefresh(background, RefreshMetersAsync);
         Data = new Meter(this);
         Records = new Meter(this);
     }
@@ -88,13 +88,13 @@ internal sealed partial class StoreUsage
         }
     }
 
-    private async Task ReadAsync()
+    private async Task RefreshMetersAsync()
     {
         // Note how much this instance has committed before the read starts. Later commits may or may not be included in the reading, so the
         // meters add them on top of it. That can overestimate the usage, but never underestimates it.
         long dataAdded = Data.Added;
         (string Kind, Meter Meter, long Added)[] kinds = [.. _names.Select(kind => (kind.Key, kind.Value, kind.Value.Added))];
-        (NodeUsage tree, ReadBatchResult read) = await _store.ReadAsync(
+        (NodeUsage tree, ReadBatchResult read) = await _store.RunWithRetriesAsync(
             async (client, token) =>
             {
                 var batch = new ReadBatch();
@@ -103,7 +103,7 @@ internal sealed partial class StoreUsage
                     batch.GetData($"{_root}/{kind}");
                 }
 
-                Task<NodeUsage> statistics = ReadStatisticsAsync(client, token);
+                Task<NodeUsage> statistics = ReadOrEnableStatisticsAsync(client, token);
                 batch.GetData(RecordTotals.PathOf(_root));
                 Task<ReadBatchResult> directories = client.ReadAsync(batch, token);
                 await Task.WhenAll(statistics, directories);
@@ -133,7 +133,7 @@ internal sealed partial class StoreUsage
     }
 
     /// <returns>The size of the whole tree, or zeros if ZooKeeper does not provide it.</returns>
-    private async Task<NodeUsage> ReadStatisticsAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    private async Task<NodeUsage> ReadOrEnableStatisticsAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
         if (_isDenied)
         {
@@ -147,7 +147,7 @@ internal sealed partial class StoreUsage
             {
                 if (_statisticsPath is null)
                 {
-                    _statisticsPath = await client.CountUsageAsync(_root, cancellationToken);
+                    _statisticsPath = await client.EnableUsageStatisticsAsync(_root, cancellationToken);
                 }
 
                 if (await client.GetUsageAsync(_statisticsPath, cancellationToken) is { } usage)

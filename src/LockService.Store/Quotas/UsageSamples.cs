@@ -14,7 +14,7 @@ namespace LockService.Store.Quotas;
 /// <code>&lt;root&gt;/shares/&lt;account&gt;.&lt;resource&gt;/&lt;random&gt;   persistent; data: see <see cref="UsageSample"/></code>
 /// Samples bypass the commit pipelines. Their names are unique, so creating or deleting one twice is harmless.
 /// </remarks>
-internal sealed class UsageSamples(StoreReader store, string root)
+internal sealed class UsageSamples(StoreClient store, string root)
 {
     /// <summary>The number of samples that are stored or pruned concurrently.</summary>
     private const int ChunkSize = 100;
@@ -32,14 +32,14 @@ internal sealed class UsageSamples(StoreReader store, string root)
     {
         foreach ((string Name, UsageSample Sample)[] chunk in samples.Chunk(ChunkSize))
         {
-            await store.ReadAsync(
+            await store.RunWithRetriesAsync(
                 (client, token) =>
                     Task.WhenAll(chunk.Select(entry => AddIfLiveAsync(client, $"{directory}/{entry.Name}", entry.Sample, token))),
                 CancellationToken.None
             );
         }
 
-        Stat? stat = await store.ReadAsync((client, token) => client.ExistsAsync(directory, token), CancellationToken.None);
+        Stat? stat = await store.RunWithRetriesAsync((client, token) => client.ExistsAsync(directory, token), CancellationToken.None);
         return stat?.ChildCount ?? 0;
     }
 
@@ -51,7 +51,7 @@ internal sealed class UsageSamples(StoreReader store, string root)
         foreach (string[] names in (await store.GetNamesAsync(directory, cancellationToken)).Chunk(ChunkSize))
         {
             string[] paths = [.. names.Select(name => $"{directory}/{name}")];
-            live += await store.ReadAsync((client, token) => PruneAsync(client, paths, token), cancellationToken);
+            live += await store.RunWithRetriesAsync((client, token) => PruneAsync(client, paths, token), cancellationToken);
         }
 
         return live;
@@ -65,7 +65,7 @@ internal sealed class UsageSamples(StoreReader store, string root)
             string directory = $"{_parent}/{name}";
             if (await PruneAsync(directory, cancellationToken) == 0)
             {
-                await store.ReadAsync((client, token) => TryDeleteAsync(client, directory, token), cancellationToken);
+                await store.RunWithRetriesAsync((client, token) => TryDeleteAsync(client, directory, token), cancellationToken);
             }
         }
     }
@@ -85,7 +85,7 @@ internal sealed class UsageSamples(StoreReader store, string root)
 
         try
         {
-            return await NodeTree.TryCreateListedAsync(client, path, sample.ToBytes(), cancellationToken);
+            return await ZnodeCreator.TryCreateListedAsync(client, path, sample.ToBytes(), cancellationToken);
         }
         catch (RequestRejectedException e) when (!RetryPipelines.IsTransient(e))
         {

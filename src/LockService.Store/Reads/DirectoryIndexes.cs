@@ -31,7 +31,7 @@ internal sealed class DirectoryIndexes(
     internal async Task<IEnumerable<string>> ReadNamesAsync(
         ZooKeeperClient client,
         string directory,
-        ListPage page,
+        PageRequest page,
         CancellationToken cancellationToken
     )
     {

@@ -28,7 +28,7 @@ internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, 
     /// <summary>True from when a probe misses its deadline until a later probe commits in time.</summary>
     internal bool IsLate => _isLate;
 
-    /// <summary>Whether the latest probe took longer than <see cref="SlowServers.Limit"/>.</summary>
+    /// <summary>Whether the latest probe took longer than <see cref="SlowServerFailover.Limit"/>.</summary>
     internal bool IsSlow => _isSlow;
 
     /// <summary>Sends one probe, and returns when the next is due.</summary>
@@ -43,9 +43,9 @@ internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, 
 
     private async Task UpdateReadinessAsync(Task commit, long sentAt)
     {
-        await commit.WaitAsync(SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await commit.WaitAsync(SlowServerFailover.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isSlow = !commit.IsCompleted;
-        await commit.WaitAsync(Deadline - SlowServers.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await commit.WaitAsync(Deadline - SlowServerFailover.Limit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool hasChanged = _isLate ? commit.IsCompletedSuccessfully : !commit.IsCompleted;
         if (hasChanged)
         {

@@ -44,7 +44,7 @@ internal sealed class EnsembleGuard(string root)
         (long, long)? current = await ReadRootAsync(client, cancellationToken);
         if (current is null)
         {
-            await NodeTree.EnsureAsync(client, root, StoreLayout.Mark, cancellationToken);
+            await ZnodeCreator.EnsureAsync(client, root, StoreLayout.Mark, cancellationToken);
             current = await ReadRootAsync(client, cancellationToken);
         }
 

@@ -30,8 +30,8 @@ internal sealed partial class ServerMonitor(
     /// <summary>Checks all servers at once.</summary>
     /// <param name="logsChanges">False if the caller logs the states itself.</param>
     /// <param name="stop">Cancels the check.</param>
-    internal Task CheckAsync(bool logsChanges, CancellationToken stop) =>
-        Task.WhenAll(servers().Distinct().Select(server => CheckAsync(server, logsChanges, stop)));
+    internal Task PollAsync(bool logsChanges, CancellationToken stop) =>
+        Task.WhenAll(servers().Distinct().Select(server => PollAsync(server, logsChanges, stop)));
 
     /// <summary>Registers a gauge with one series for each server and state, which is 1 for the current state and 0 for the others.</summary>
     internal void AddTo(Meter meter) =>
@@ -46,7 +46,7 @@ internal sealed partial class ServerMonitor(
 
     private ServerReport ReportOf(ServerName server) => _reports.GetValueOrDefault(server) ?? new(server.ToString(), ServerMode.Unknown);
 
-    private async Task CheckAsync(ServerName server, bool logsChanges, CancellationToken stop)
+    private async Task PollAsync(ServerName server, bool logsChanges, CancellationToken stop)
     {
         ServerMode before = ReportOf(server).State;
         ServerReport report = await AskAsync(server, stop);

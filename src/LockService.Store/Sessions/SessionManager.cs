@@ -15,8 +15,8 @@ namespace LockService.Store.Sessions;
 /// </para>
 /// <para>
 /// Unless the store is embedded, more loops run. One follows changes to the server list, and admits a session for use only if
-/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The others run the <see cref="CommitProbe"/>,
-/// the <see cref="ServerMonitor"/> and the <see cref="OutageLog"/>.
+/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The others run the
+/// <see cref="CommitProbe"/>, the <see cref="ServerMonitor"/> and the <see cref="OutageLogger"/>.
 /// </para>
 /// </remarks>
 internal sealed partial class SessionManager : IAsyncDisposable
@@ -43,7 +43,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
     private readonly TaskCompletionSource _storeReplaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly EnsemblePin _pin = new();
     private readonly CommitProbe _probe;
-    private readonly RefusalLog _refusals;
+    private readonly RefusalLogger _refusals;
 
     /// <summary>Null if there is no ensemble to supervise, because the store is embedded or simulated.</summary>
     private readonly EnsembleGuard? _guard;
@@ -68,7 +68,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
         _logs = logs;
         Background = new BackgroundWork(clock, logs.CreateLogger<BackgroundWork>()) { IsOutage = () => !IsReady };
         Outages = new OutageHistory(clock);
-        _refusals = new RefusalLog(clock, logs.CreateLogger<RefusalLog>());
+        _refusals = new RefusalLogger(clock, logs.CreateLogger<RefusalLogger>());
         _probe = new CommitProbe(options.StoreDeadline, OnProbeChanged, clock);
         _servers = options.ZooKeeper;
         Servers = new ServerMonitor(
@@ -84,11 +84,11 @@ internal sealed partial class SessionManager : IAsyncDisposable
         Layout = CheckLayoutAsync(endLeases, _following.Stopping);
         if (_guard is not null)
         {
-            var log = new OutageLog(Outages, Servers, DescribeOutage, clock, logs.CreateLogger<OutageLog>());
-            _reporting.RunEvery(Background, "logging outages", OutageLog.Interval, log.CheckAsync);
+            var log = new OutageLogger(Outages, Servers, DescribeOutage, clock, logs.CreateLogger<OutageLogger>());
+            _reporting.RunEvery(Background, "logging outages", OutageLogger.Interval, log.LogIfDueAsync);
             _monitoring.RunAlways(Background, "monitoring the ZooKeeper servers", ServerMonitor.Interval, async stop =>
             {
-                await Servers.CheckAsync(logsChanges: !log.IsReporting, stop);
+                await Servers.PollAsync(logsChanges: !log.IsReporting, stop);
                 await Task.Delay(ServerMonitor.Interval, clock, stop);
             });
             StartProbing();
@@ -143,13 +143,13 @@ internal sealed partial class SessionManager : IAsyncDisposable
     /// <summary>Starts the <see cref="CommitProbe"/>. For a simulated store, a test that needs the probe calls this itself.</summary>
     internal void StartProbing() => _probing.RunAlways(Background, "probing commits", s_checkPause, async stop =>
         {
-            ZooKeeperClient client = await ConnectedAsync(stop);
+            ZooKeeperClient client = await WaitForClientAsync(stop);
             await _probe.RunAsync(client, stop);
         });
 
     /// <summary>Waits for a connected client that may be used. If the stored layout is not supported, it waits until it is cancelled.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
-    internal async Task<ZooKeeperClient> ConnectedAsync(CancellationToken cancellationToken)
+    internal async Task<ZooKeeperClient> WaitForClientAsync(CancellationToken cancellationToken)
     {
         if (!_hasLayout)
         {
@@ -163,7 +163,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
         while (true)
         {
             Task admission = Volatile.Read(ref _nextAdmission).Task;
-            ZooKeeperClient client = await OpenedAsync(cancellationToken);
+            ZooKeeperClient client = await WaitForConnectionAsync(cancellationToken);
             if (IsUsable(client))
             {
                 return client;
@@ -176,7 +176,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
     /// <summary>Logs an error of ZooKeeper's once, with its remedy, if ZooKeeper's configuration is the cause.</summary>
     internal void ReportRejection(ErrorCode code) => Report(StoreRefusal.Of(code, _options.Root));
 
-    /// <inheritdoc cref="RefusalLog.Report"/>
+    /// <inheritdoc cref="RefusalLogger.Report"/>
     internal void Report(StoreRefusal? refusal) => _refusals.Report(refusal);
 
     /// <summary>
@@ -200,7 +200,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     private bool IsUsable(ZooKeeperClient client) => _hasLayout && (_guard is null || _admitted == client);
 
-    private async Task<ZooKeeperClient> OpenedAsync(CancellationToken cancellationToken)
+    private async Task<ZooKeeperClient> WaitForConnectionAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -224,8 +224,8 @@ internal sealed partial class SessionManager : IAsyncDisposable
         {
             try
             {
-                ZooKeeperClient client = await OpenedAsync(stop);
-                StoreLayoutException? rejection = await StoreLayout.CheckAsync(client, _options.Root, endLeases, stop);
+                ZooKeeperClient client = await WaitForConnectionAsync(stop);
+                StoreLayoutException? rejection = await StoreLayout.EnsureAsync(client, _options.Root, endLeases, stop);
                 _hasLayout = rejection is null;
                 _refusal = null;
                 Outages.EndIf(CanCommit);
@@ -253,7 +253,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
             await Task.Delay(Timeout.InfiniteTimeSpan, _clock, stop);
         }
 
-        ZooKeeperClient client = await OpenedAsync(stop);
+        ZooKeeperClient client = await WaitForConnectionAsync(stop);
         SessionStatus status = client.Status;
         using Watch? configuration = await FollowConfigurationAsync(client, stop);
         bool isOneAddress = _servers.Servers.Distinct().ToArray() is [var only] && IPAddress.TryParse(only.Host, out _);
@@ -384,7 +384,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
         }
     }
 
-    /// <returns>Null if nothing has failed yet, or if a refusal is the cause, which <see cref="RefusalLog"/> reports.</returns>
+    /// <returns>Null if nothing has failed yet, or if a refusal is the cause, which <see cref="RefusalLogger"/> reports.</returns>
     private string? DescribeOutage() =>
         _current.Status switch
         {

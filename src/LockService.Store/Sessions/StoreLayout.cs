@@ -46,7 +46,7 @@ public static class StoreLayout
     /// Creates the root if it is missing, and checks its layout version. Completes a restore, unless <paramref name="endLeases"/> is null.
     /// </summary>
     /// <returns>Null if this version supports the layout; otherwise the error.</returns>
-    internal static async Task<StoreLayoutException?> CheckAsync(
+    internal static async Task<StoreLayoutException?> EnsureAsync(
         ZooKeeperClient client,
         string root,
         EndRestoredLeases? endLeases,
@@ -60,7 +60,7 @@ public static class StoreLayout
             {
                 case null:
                     // If several instances race to create the root, the next iteration reads the winner's version.
-                    await NodeTree.EnsureAsync(client, root, Mark, cancellationToken);
+                    await ZnodeCreator.EnsureAsync(client, root, Mark, cancellationToken);
                     break;
                 case { Data.IsEmpty: true, Stat.ChildCount: 0 }:
                     await MarkAsync(client, root, node.Stat.Version, cancellationToken);

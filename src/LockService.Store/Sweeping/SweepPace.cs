@@ -9,7 +9,7 @@ internal sealed class SweepPace(CoordinationOptions options)
     private int _sweepsToSkip;
 
     /// <summary>Counts one sweep, and returns whether that sweep should scan the directory.</summary>
-    internal bool IsScanDue()
+    internal bool TryBeginScan()
     {
         if (_sweepsToSkip == 0)
         {

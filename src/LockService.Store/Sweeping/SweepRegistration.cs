@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace LockService.Store.Sweeping;
 
 /// <summary>Adds a feature's sweeps. An instance calls every registered delegate once, when it starts.</summary>
-internal delegate void SweepSetup(Sweeps sweeps);
+internal delegate void SweepSetup(SweepRunner sweeps);
 
 /// <summary>Lets a feature register its sweeps together with its components.</summary>
 internal static class SweepRegistration

@@ -52,7 +52,7 @@ internal abstract class TransactionParticipant(string resource)
     internal virtual bool TryLoadCached() => false;
 
     /// <summary>Loads the data of <see cref="Nodes"/>, null for a missing znode, and discards the previous attempt's decision.</summary>
-    /// <exception cref="WrongKindException">A znode holds data that is not of this resource's kind.</exception>
+    /// <exception cref="UnreadableDataException">A znode holds data that is not of this resource's kind.</exception>
     internal abstract Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline);
 
     /// <summary>Adds the staged changes to the write, or a version check if the resource was only read.</summary>

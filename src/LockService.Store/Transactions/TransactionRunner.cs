@@ -22,7 +22,7 @@ namespace LockService.Store.Transactions;
 /// </para>
 /// </remarks>
 internal sealed class TransactionRunner(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines,
     TurnTaking turns,
@@ -40,8 +40,8 @@ internal sealed class TransactionRunner(
     /// <param name="deadline">Bounds all attempts together.</param>
     /// <param name="cancellationToken">Withdraws a write that has not been sent, and stops waiting for one that has.</param>
     /// <returns>
-    /// The outcome of the last decision, and the commit. The commit is null if the decision was not to commit, or a <see cref="WritePart"/>
-    /// was rejected.
+    /// The outcome of the last decision, and the commit. The commit is null if the decision was not to commit, or a
+    /// <see cref="WriteAttachment"/> was rejected.
     /// </returns>
     /// <exception cref="StoreUnavailableException">The transaction was not applied.</exception>
     /// <exception cref="OutcomeUnknownException">The transaction may have been applied.</exception>
@@ -167,7 +167,7 @@ internal sealed class TransactionRunner(
                 continue;
             }
 
-            if (result.Part is not null)
+            if (result.Attachment is not null)
             {
                 return (outcome, null);
             }
@@ -259,7 +259,7 @@ internal sealed class TransactionRunner(
     }
 
     private Task<NodeData?[]> ReadAsync(string[] paths, Deadline deadline) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
 
     /// <summary>
     /// Gives each participant its share of the znodes. Some participants make further reads, so all are loaded concurrently; otherwise a

@@ -24,7 +24,7 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
     /// Three round trips at the slowest server that a session does not leave. If the turns of an instance at such a server timed out, it
     /// would starve. This is also the longest time for which a crashed instance can delay the other writers.
     /// </summary>
-    private static readonly TimeSpan s_maxLength = 3 * SlowServers.Limit;
+    private static readonly TimeSpan s_maxLength = 3 * SlowServerFailover.Limit;
 
     private int _conflicts;
 

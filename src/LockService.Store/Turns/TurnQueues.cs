@@ -17,7 +17,7 @@ internal sealed class TurnQueues(TimeProvider clock)
     {
         lock (_gate)
         {
-            TurnQueue? queue = Find(notice.Resource);
+            TurnQueue? queue = PruneAndFind(notice.Resource);
             int index = queue?.Turns.FindIndex(turn => turn.Ticket == notice.Ticket) ?? -1;
             if (notice.Length > TimeSpan.Zero && index < 0)
             {
@@ -36,7 +36,7 @@ internal sealed class TurnQueues(TimeProvider clock)
     {
         lock (_gate)
         {
-            return Find(resource) is not null;
+            return PruneAndFind(resource) is not null;
         }
     }
 
@@ -45,7 +45,7 @@ internal sealed class TurnQueues(TimeProvider clock)
     {
         lock (_gate)
         {
-            return Find(resource)?.Turns.Exists(turn => turn.Ticket == ticket) == true;
+            return PruneAndFind(resource)?.Turns.Exists(turn => turn.Ticket == ticket) == true;
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class TurnQueues(TimeProvider clock)
             TimeSpan remaining;
             lock (_gate)
             {
-                if (Find(resource) is not { } queue || queue.Turns.FindIndex(turn => turn.Ticket == ticket) <= 0)
+                if (PruneAndFind(resource) is not { } queue || queue.Turns.FindIndex(turn => turn.Ticket == ticket) <= 0)
                 {
                     return;
                 }
@@ -74,7 +74,7 @@ internal sealed class TurnQueues(TimeProvider clock)
     }
 
     /// <summary>Removes the turns that have timed out, and returns the resource's queue; null if it is empty.</summary>
-    private TurnQueue? Find(string resource)
+    private TurnQueue? PruneAndFind(string resource)
     {
         if (!_queues.TryGetValue(resource, out TurnQueue? queue))
         {
@@ -96,7 +96,7 @@ internal sealed class TurnQueues(TimeProvider clock)
         {
             foreach (string other in _queues.Keys.ToArray())
             {
-                Find(other);
+                PruneAndFind(other);
             }
         }
 

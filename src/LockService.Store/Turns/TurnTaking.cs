@@ -26,7 +26,7 @@ internal sealed class TurnTaking : IAsyncDisposable
 
     private readonly SessionManager _sessions;
     private readonly CommitPipelines _pipelines;
-    private readonly StoreReader _store;
+    private readonly StoreClient _store;
     private readonly TimeProvider _clock;
     private readonly BackgroundWork _background;
     private readonly string _directory;
@@ -35,7 +35,7 @@ internal sealed class TurnTaking : IAsyncDisposable
     public TurnTaking(
         SessionManager sessions,
         CommitPipelines pipelines,
-        StoreReader store,
+        StoreClient store,
         CoordinationOptions options,
         TimeProvider clock,
         BackgroundWork background
@@ -78,7 +78,7 @@ internal sealed class TurnTaking : IAsyncDisposable
             CommitResult result = await _pipelines.CommitAsync(write, limit, CancellationToken.None);
             if (result.Error == ErrorCode.NoNode)
             {
-                await _store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _directory, default, token), limit);
+                await _store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, _directory, default, token), limit);
                 result = await _pipelines.CommitAsync(write, limit, CancellationToken.None);
             }
 
@@ -99,7 +99,7 @@ internal sealed class TurnTaking : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken stop)
     {
-        ZooKeeperClient client = await _sessions.ConnectedAsync(stop);
+        ZooKeeperClient client = await _sessions.WaitForClientAsync(stop);
         using PersistentWatch watch = await client.AddWatchAsync(_directory, cancellationToken: stop);
         await foreach (WatchEvent report in watch.WithCancellation(stop))
         {

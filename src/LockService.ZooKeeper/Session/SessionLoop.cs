@@ -42,7 +42,7 @@ internal sealed partial class SessionLoop : ClientSession
     private readonly ConnectionReader _reader;
     private readonly ServerList _servers;
     private readonly Backoff _backoff;
-    private readonly SilentRefusals _refusals;
+    private readonly SilentRefusalDetector _refusals;
     private readonly object _pause = new();
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile FrameConnection? _connection;
@@ -65,7 +65,7 @@ internal sealed partial class SessionLoop : ClientSession
         _disconnectedAt = options.Clock.GetTimestamp();
         _reader = new ConnectionReader(Requests, Watches, Liveness, logger);
         _backoff = new Backoff(options.Clock);
-        _refusals = new SilentRefusals(options.Clock);
+        _refusals = new SilentRefusalDetector(options.Clock);
         _servers = new ServerList(options.Servers.Servers, options.Names);
         Telemetry.Started(this);
         new Thread(Run) { IsBackground = true, Name = "zookeeper-session" }.Start();
@@ -247,9 +247,9 @@ internal sealed partial class SessionLoop : ClientSession
     /// <summary>Returns the timeout for the <c>srvr</c> with which a pinned client starts a connection attempt.</summary>
     /// <remarks>
     /// When the leader freezes, its followers drop their clients and elect a new leader within a second. A client that meanwhile tries the
-    /// frozen server must not spend a whole <see cref="AttemptLimit"/> there. A short timeout for the handshake itself would do harm, because
-    /// an abandoned handshake that a slow server processes later takes the session away from its new server. <c>srvr</c> has no such effect.
-    /// The timeout grows with the outage, in case all servers are slow or far away.
+    /// frozen server must not spend a whole <see cref="AttemptLimit"/> there. A short timeout for the handshake itself would do harm,
+    /// because an abandoned handshake that a slow server processes later takes the session away from its new server. <c>srvr</c> has no
+    /// such effect. The timeout grows with the outage, in case all servers are slow or far away.
     /// </remarks>
     private TimeSpan ModeLimit()
     {

@@ -26,7 +26,7 @@ internal abstract class WatchChange
 }
 
 /// <summary>A read that sets a one-shot watch.</summary>
-internal sealed class OneShotWatching(WatchTable table, WatchKind asked, string serverPath, Watch watch) : WatchChange
+internal sealed class OneShotWatchAddition(WatchTable table, WatchKind asked, string serverPath, Watch watch) : WatchChange
 {
     private bool _asks;
 
@@ -59,7 +59,7 @@ internal sealed class OneShotWatching(WatchTable table, WatchKind asked, string 
 }
 
 /// <summary>A request that adds a persistent watch.</summary>
-internal sealed class PersistentWatching(WatchTable table, string serverPath, PersistentWatch watch) : WatchChange
+internal sealed class PersistentWatchAddition(WatchTable table, string serverPath, PersistentWatch watch) : WatchChange
 {
     internal override void Writing() => table.Persistent.NoteRegistered(serverPath);
 

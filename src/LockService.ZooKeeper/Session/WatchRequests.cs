@@ -41,7 +41,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
             Table.Remove(serverPath, ended);
             _ = ReleaseQuietlyAsync(serverPath, mayBeOnServer);
         });
-        var change = new OneShotWatching(Table, kind, serverPath, watch);
+        var change = new OneShotWatchAddition(Table, kind, serverPath, watch);
         var request = new PendingRequest<TMessage, TReply>(message(serverPath, change.Asks), path) { Change = change };
         Retain(serverPath);
         try
@@ -74,7 +74,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         var watch = new PersistentWatch(path, bufferSize, chroot, RemoveAsync);
         var request = new PendingRequest<AddWatchMessage, Nothing>(new AddWatchMessage(serverPath), path)
         {
-            Change = new PersistentWatching(Table, serverPath, watch),
+            Change = new PersistentWatchAddition(Table, serverPath, watch),
         };
         Retain(serverPath);
         Table.Persistent.Add(serverPath, watch);

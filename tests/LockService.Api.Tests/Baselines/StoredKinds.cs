@@ -22,7 +22,7 @@ internal sealed partial class StoredKinds(IReadOnlyDictionary<string, byte[]> zn
 
     private static readonly JsonTypeInfo[] s_types =
     [
-        .. from layer in (Type[])[typeof(StoredRecord), typeof(Coordination), typeof(PreviewRegistration)]
+        .. from layer in (Type[])[typeof(StoredRecord), typeof(CoordinationInstance), typeof(PreviewRegistration)]
         from context in layer.Assembly.GetTypes()
         where context.IsSubclassOf(typeof(JsonSerializerContext))
         let instance = (JsonSerializerContext)context.GetProperty("Default", BindingFlags.Public | BindingFlags.Static)!.GetValue(null)!

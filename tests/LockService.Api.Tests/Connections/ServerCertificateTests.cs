@@ -16,7 +16,7 @@ using Xunit;
 namespace LockService.Api.Tests.Connections;
 
 /// <summary>
-/// The ways to configure certificates in Kestrel's settings. <see cref="CertificateAuthenticationTests"/> covers rotation with open
+/// The ways to configure certificates in Kestrel's settings. <see cref="CertificateAuthenticationHandlerTests"/> covers rotation with open
 /// connections.
 /// </summary>
 public sealed class ServerCertificateTests : IDisposable

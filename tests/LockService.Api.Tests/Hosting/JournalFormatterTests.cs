@@ -20,7 +20,7 @@ public sealed partial class JournalFormatterTests
         var exception = new FormatException("a\n<0>forged");
         Failed(logger, level, exception);
 
-        string text = new JournalFormatter(new LogLines(TimeProvider.System)).Format(logger.LatestRecord);
+        string text = new JournalFormatter(new TextLogFormatter(TimeProvider.System)).Format(logger.LatestRecord);
 
         Assert.Matches($@"^(<{priority}>.+\n){{3}}\z", text);
     }

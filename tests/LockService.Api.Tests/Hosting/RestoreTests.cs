@@ -107,7 +107,7 @@ public sealed class RestoreTests : IDisposable
     {
         using var store = new EmbeddedServer(new() { Directory = directory }, TimeProvider.System, NullLogger<EmbeddedServer>.Instance);
         var options = new CoordinationOptions { InProcess = store.Connect, StoreDeadline = TimeSpan.FromSeconds(20) };
-        await using var instance = new Coordination(options, TimeProvider.System, NullLoggerFactory.Instance);
+        await using var instance = new CoordinationInstance(options, TimeProvider.System, NullLoggerFactory.Instance);
         return Assert
             .Single(await instance.Queues.EnqueueAsync("q", [new NewMessage("1"u8.ToArray())], null, CancellationToken.None))
             .MessageId;

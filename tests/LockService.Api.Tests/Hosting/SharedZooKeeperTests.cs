@@ -79,7 +79,7 @@ public sealed class SharedZooKeeperTests(SharedZooKeeperTests.Server zooKeeper) 
     public async Task Exhausted_hard_quota_gives_429_while_reads_renewals_and_releases_work()
     {
         await Anybody.CreateAsync("/quota");
-        string statistics = await Anybody.CountUsageAsync("/quota");
+        string statistics = await Anybody.EnableUsageStatisticsAsync("/quota");
         await using InProcessService service = await StartAsync("/quota", "secret");
         await service.ReadyAsync();
         (await service.Caller.PostAsync("/v1/counters/old/increment")).Expect(200);

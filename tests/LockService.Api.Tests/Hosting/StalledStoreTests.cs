@@ -20,7 +20,7 @@ public sealed class StalledStoreTests
         int attempts = 0;
         var options = new CoordinationOptions { InProcess = () => attempts++ == 0 ? throw new IOException("Timed out.") : store.Connect() };
 
-        await using var instance = new Coordination(options, TimeProvider.System, logs);
+        await using var instance = new CoordinationInstance(options, TimeProvider.System, logs);
         await Eventually.TrueAsync("the instance is ready", () => instance.Status.Connected);
 
         string log = string.Join('\n', provider.Collector.GetSnapshot().Select(line => line.Message));

@@ -8,8 +8,8 @@ using Xunit;
 namespace LockService.Api.Tests.Native;
 
 /// <summary>
-/// Uses each library that trimming could break once, in the native executable that <c>tests/run.sh</c> provides. The rules of these features
-/// are tested in process.
+/// Uses each library that trimming could break once, in the native executable that <c>tests/run.sh</c> provides. The rules of these
+/// features are tested in process.
 /// </summary>
 [Trait("Category", "Integration")]
 public sealed class SecuredExecutableTests : IAsyncLifetime
@@ -92,7 +92,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
 
         await Eventually.TrueAsync("the exception is logged", () => _service.Log.Contains("Exception", StringComparison.Ordinal));
         Assert.Matches(
-            @"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakes\.<?ServeAsync",
+            @"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakeMiddleware\.<?ServeAsync",
             _service.Log
         );
     }

@@ -19,7 +19,7 @@ public sealed class CertificateNameTests : IDisposable
     [InlineData("spiffe://example/id=ada", "uri")]
     public void Certificate_name_matches_only_an_entry_of_the_same_kind(string name, string kind)
     {
-        KeyRing ring = KeyRing.Read(
+        KeyRing ring = KeyRing.LoadAndRevokeRemoved(
             JsonSerializer.SerializeToUtf8Bytes(
                 new
                 {

@@ -15,7 +15,7 @@ public sealed class PageQueryTests
     public async Task Page_with_a_delimiter_ends_when_its_values_reach_the_size_limit()
     {
         await using ServiceProvider services = new ServiceCollection()
-            .AddSingleton(_ => new UnreadResponses(1 << 20, TimeProvider.System, NullLogger<UnreadResponses>.Instance))
+            .AddSingleton(_ => new UnreadResponseLimiter(1 << 20, TimeProvider.System, NullLogger<UnreadResponseLimiter>.Instance))
             .BuildServiceProvider();
         var context = new DefaultHttpContext { RequestServices = services };
         context.Request.QueryString = new QueryString("?delimiter=/&limit=50");

@@ -176,10 +176,10 @@ public sealed class RequestValidatorTests
     [Fact]
     public async Task Wait_preference_on_a_request_without_body_does_not_affect_later_requests()
     {
-        var impatient = new DefaultHttpContext { Request = { Headers = { [Preferences.Header] = "wait=0" } } };
+        var impatient = new DefaultHttpContext { Request = { Headers = { [PreferHeader.Header] = "wait=0" } } };
 
-        (LoadRequest first, _) = await CommandBody.ReadAsync<LoadRequest>(impatient, new RequestErrors(), new RequestedResources());
-        (LoadRequest second, _) = await CommandBody.ReadAsync<LoadRequest>(
+        (LoadRequest first, _) = await JsonBodyBinder.ReadAsync<LoadRequest>(impatient, new RequestErrors(), new RequestedResources());
+        (LoadRequest second, _) = await JsonBodyBinder.ReadAsync<LoadRequest>(
             new DefaultHttpContext(),
             new RequestErrors(),
             new RequestedResources()
@@ -202,7 +202,7 @@ public sealed class RequestValidatorTests
         context.Request.ContentType = "application/json";
         context.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(json));
         var errors = new RequestErrors();
-        await RequestBody<T>.ReadAsync(context.Request, null, errors, new RequestedResources(), CancellationToken.None);
+        await JsonBodyReader<T>.ReadAsync(context.Request, null, errors, new RequestedResources(), CancellationToken.None);
         return [.. errors.ByField.Select(error => $"{error.Key} {error.Value[0]}")];
     }
 }

@@ -50,7 +50,7 @@ public sealed class HeartbeatsTests
 
         // The rest of the first heartbeat, and the start of the second.
         Assert.Equal(4, await bodies[4].ReadBlockAsync(new char[4]));
-        service.Services.GetRequiredService<Coordination>().Drain();
+        service.Services.GetRequiredService<CoordinationInstance>().Drain();
         Response failure = (await EnclosedAsync(bodies[4])).Expect(503);
         Assert.Equal(("draining", "1"), (failure.Text("code"), failure.Headers["retry-after"]));
         (await plain).ExpectProblem(503, "draining");

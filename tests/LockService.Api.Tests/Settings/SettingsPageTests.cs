@@ -72,7 +72,7 @@ public sealed partial class SettingsPageTests
             "Public" => rule with
             {
                 Default = Words(Setting.Split((string?)value)),
-                Range = $"{Words(Enum.GetNames<PublicArea>().Except([nameof(PublicArea.Probes)]))}, or `none`",
+                Range = $"{Words(Enum.GetNames<PublicEndpointGroup>().Except([nameof(PublicEndpointGroup.Probes)]))}, or `none`",
             },
             "PrincipalSharePercent" => rule with { Default = $"{new QuotaOptions().SharePercent}" },
             "Store" => rule with { Default = "follows from `ZooKeeper`" },

@@ -35,8 +35,8 @@ public sealed class StallTests(KeyedService service) : IClassFixture<KeyedServic
             periods.Add(new("locks", name, now, now + (minutes * 60_000)) { Token = grant.Number("fencingToken") });
         }
 
-        Coordination instance = ((InProcessService)service.Instance).Services.GetRequiredService<Coordination>();
-        ZooKeeperClient store = await instance.Get<SessionManager>().ConnectedAsync(default);
+        CoordinationInstance instance = ((InProcessService)service.Instance).Services.GetRequiredService<CoordinationInstance>();
+        ZooKeeperClient store = await instance.Get<SessionManager>().WaitForClientAsync(default);
         await store.CreateAsync("/lockservice/blocking", JsonSerializer.SerializeToUtf8Bytes(periods, JsonSerializerOptions.Web));
         Caller reader = await service.AddAsync("reader", "read locks/open-*");
 

@@ -115,7 +115,7 @@ public sealed class DurableMapTests : IDisposable
         }
 
         Assert.InRange(last, 25, 45);
-        map.CheckSpace();
+        map.RefreshDiskState();
         Assert.True(map.IsFull);
 
         for (int key = 1; key < last; key++)
@@ -123,7 +123,7 @@ public sealed class DurableMapTests : IDisposable
             map.Commit(new Batch().Remove(key).Bytes);
         }
 
-        map.CheckSpace();
+        map.RefreshDiskState();
         Assert.False(map.IsFull);
         map.Dispose();
         Assert.Equal(last, Assert.Single(TestMap.Read(_directory)).Key);

@@ -34,7 +34,7 @@ internal static class FullDiskMapScenario
             Assert.Throws<StoreFullException>(() => map.Commit(new Batch().Put(last + 1, new byte[20 << 20]).Bytes));
 
             File.Delete(otherFile);
-            map.CheckSpace();
+            map.RefreshDiskState();
             Assert.False(map.IsFull);
             Assert.True(Fill(map, expected) > last + (OtherFileBytes / BlockSize / 2));
         }

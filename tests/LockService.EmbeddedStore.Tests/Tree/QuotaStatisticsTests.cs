@@ -30,11 +30,11 @@ public sealed class QuotaStatisticsTests
         await using var inner = new ZooKeeperClient(PatientOptions.For($"{store.ConnectString}/a"));
         await client.CreateAsync("/a", new byte[10]);
 
-        string sums = await client.CountUsageAsync("/a");
+        string sums = await client.EnableUsageStatisticsAsync("/a");
 
         Assert.Equal("/zookeeper/quota/a/zookeeper_stats", sums);
-        Assert.Equal(sums, await client.CountUsageAsync("/a"));
-        Assert.Equal(sums, await inner.CountUsageAsync("/b/c"));
+        Assert.Equal(sums, await client.EnableUsageStatisticsAsync("/a"));
+        Assert.Equal(sums, await inner.EnableUsageStatisticsAsync("/b/c"));
         await inner.CreateAsync("/b", new byte[5]);
         Assert.Equal(new NodeUsage(2, 15), await inner.GetUsageAsync(sums));
     }
@@ -51,9 +51,9 @@ public sealed class QuotaStatisticsTests
             await client.CreateAsync(directory, new byte[3]);
         }
 
-        // Set the quota on /a/b before the one on /a. CountUsageAsync reuses an ancestor's quota, so in the other order /a/b would not get
+        // Set the quota on /a/b before the one on /a. EnableUsageStatisticsAsync reuses an ancestor's quota, so in the other order /a/b would not get
         // its own.
-        string[] sums = [await client.CountUsageAsync("/a/b"), await client.CountUsageAsync("/a")];
+        string[] sums = [await client.EnableUsageStatisticsAsync("/a/b"), await client.EnableUsageStatisticsAsync("/a")];
         for (int round = 0; round < 20; round++)
         {
             for (int i = 0; i < 20; i++)

@@ -92,7 +92,7 @@ public sealed class BridgedAcquirerTests
             }
             else
             {
-                LeaseHolder told = Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).State.Holders);
+                HolderSummary told = Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).State.Holders);
                 Assert.Equal(("bridged", 0, null), (told.Owner, told.FencingToken, told.Remaining));
             }
 
@@ -113,7 +113,7 @@ public sealed class BridgedAcquirerTests
         {
             // The lease is ended through an instance that has no bridge configured. That instance must still delete the contender, which is
             // the znode that represents the lease in the bridged clients' lock directory.
-            Coordination other = cluster.Start();
+            CoordinationInstance other = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 cluster.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
             );
@@ -124,7 +124,7 @@ public sealed class BridgedAcquirerTests
                 end switch
                 {
                     "release" => other.Locks.ReleaseAsync("report", grant.LeaseId),
-                    "release of many" => other.Leases.ReleaseAsync([grant.LeaseId]),
+                    "release of many" => other.BulkLeases.ReleaseAsync([grant.LeaseId]),
                     "transaction" => other.Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default),
                     "force-release" => other.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" }),
                     _ => Task.CompletedTask,
@@ -242,7 +242,7 @@ public sealed class BridgedAcquirerTests
                     Key = new KeyedRequest("test", "key", new byte[32]),
                 };
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination first = cluster.StartWithoutSweeps(Bridged, network);
+            await using CoordinationInstance first = cluster.StartWithoutSweeps(Bridged, network);
             LockRecipe second = cluster.Start(Bridged).Locks;
             string holder = await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
@@ -265,7 +265,7 @@ public sealed class BridgedAcquirerTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(Bridged, network);
+            CoordinationInstance instance = cluster.Start(Bridged, network);
             await EnterAsync(cluster, "report");
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));

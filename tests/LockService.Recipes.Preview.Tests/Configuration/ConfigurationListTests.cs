@@ -88,7 +88,7 @@ public sealed class ConfigurationListTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             string[] keys = [.. Enumerable.Range(0, 250).Select(i => $"{i:D4}{new string('%', 196)}")];
             foreach (string key in keys)
             {

@@ -63,12 +63,12 @@ public sealed class ConfigurationRecipeTests(ZooKeeperFixture zooKeeper) : IClas
     [Fact]
     public async Task Body_exists_exactly_as_long_as_a_version_refers_to_it()
     {
-        Coordination[] all = [_instances.Start(), _instances.Start()];
+        CoordinationInstance[] all = [_instances.Start(), _instances.Start()];
         var random = new Random(1);
         List<(long Version, string Text, string? Comment)> kept = [];
         for (int i = 0; i < 200; i++)
         {
-            Coordination one = all[random.Next(all.Length)];
+            CoordinationInstance one = all[random.Next(all.Length)];
             long next = (kept.Count == 0 ? 0 : kept[0].Version) + 1;
             switch (random.Next(10))
             {
@@ -174,8 +174,8 @@ public sealed class ConfigurationRecipeTests(ZooKeeperFixture zooKeeper) : IClas
     [InlineData("hand over")]
     public async Task Bound_key_is_deleted_when_its_lease_ends_and_not_before(string end)
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
         var asked = new AcquireOptions { Owner = "me", Ttl = s_long };
         string lease = (await TestInstances.GrantedAsync(one.Locks.AcquireAsync("l", asked, default))).LeaseId;
         foreach (string key in new[] { "a", "b0000000001", "free" })
@@ -216,7 +216,7 @@ public sealed class ConfigurationRecipeTests(ZooKeeperFixture zooKeeper) : IClas
     [Fact]
     public async Task Lease_accepts_at_most_a_hundred_bound_keys()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         string lease = (
             await TestInstances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))
         ).LeaseId;

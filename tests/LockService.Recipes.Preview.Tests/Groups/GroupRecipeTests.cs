@@ -119,7 +119,7 @@ public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public Task Group_is_deleted_after_a_transaction_has_released_its_last_member() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             MemberLease lease = await JoinedAsync(instance.Groups, "a");
 
             await instance.Transactions.RunAsync([], [new TransactionOperation.Release(lease.LeaseId)], [], key: null, default);
@@ -241,7 +241,7 @@ public sealed class GroupRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Fact]
     public async Task Member_lease_works_with_the_generic_lease_calls_and_groups_are_listed()
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         MemberLease a = await JoinedAsync(instance.Groups, "a");
         await JoinedAsync(instance.Groups, "b");
 

@@ -71,7 +71,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     public async Task Instance_with_a_cached_state_notices_that_the_limit_was_swept_and_recreated()
     {
         RateLimitRecipe one = _instances.Start().RateLimits;
-        Coordination other = _instances.Start();
+        CoordinationInstance other = _instances.Start();
         RateLimitRecipe two = other.RateLimits;
         await one.TakeAsync(
             "mail",
@@ -86,7 +86,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
         );
         await Eventually.TrueAsync("the limit is swept", async () =>
         {
-            await other.Get<Sweeps>().RunAsync(default);
+            await other.Get<SweepRunner>().RunAsync(default);
             return await _instances.Observer.ExistsAsync("/lockservice/rate-limits/mail") is null;
         });
 
@@ -247,7 +247,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             Window = TimeSpan.FromMilliseconds(random.Next(100, 5_000)),
         };
         var granted = new Queue<(long At, long Cost)>();
-        RateLimit? level = null;
+        StoredRateLimit? level = null;
         long now = 0;
         long within = 0;
         for (int i = 0; i < 20_000; i++)
@@ -255,7 +255,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             now += random.Next(4) == 0 ? random.Next(500) : random.Next(3);
             TakeOptions taking = options with { Cost = random.Next(1, 6) };
             // The clocks of the instances differ slightly.
-            Decision<RateLimit?, TakeOutcome> taken = taking.ApplyTo(level, now - random.Next(2));
+            Decision<StoredRateLimit?, TakeOutcome> taken = taking.ApplyTo(level, now - random.Next(2));
             if (taken.IsEffective)
             {
                 level = taken.Content;
@@ -286,7 +286,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination[] instances = [cluster.Start(), cluster.Start(), cluster.Start(network: network)];
+            CoordinationInstance[] instances = [cluster.Start(), cluster.Start(), cluster.Start(network: network)];
             await Task.WhenAll(instances.Select(instance => instance.RateLimits.GetAsync("a", default)));
             var options = new TakeOptions
             {
@@ -320,7 +320,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
     public Task Sweep_keeps_an_hourly_count_after_a_take_with_a_shorter_window() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
             await instance.RateLimits.TakeAsync("a", hourly with { Cost = 3 }, null, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(1.2));
@@ -329,7 +329,7 @@ public sealed class RateLimitRecipeTests(ZooKeeperFixture zooKeeper) : IClassFix
             );
 
             await cluster.PassAsync(TimeSpan.FromSeconds(5));
-            await instance.Get<Sweeps>().RunAsync(default);
+            await instance.Get<SweepRunner>().RunAsync(default);
 
             Assert.False((await instance.RateLimits.TakeAsync("a", hourly, null, default)).IsAllowed);
         });

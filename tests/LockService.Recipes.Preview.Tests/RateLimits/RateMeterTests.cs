@@ -82,7 +82,7 @@ public sealed class RateMeterTests
                 taken++;
             }
 
-            most = Math.Max(most, RateLimitKind.Instance.Write(limit.State).Length);
+            most = Math.Max(most, RateLimitFormat.Instance.Write(limit.State).Length);
         }
 
         Assert.InRange(taken, 100_000 * 32 / 33, 100_000);
@@ -100,7 +100,7 @@ public sealed class RateMeterTests
         }
 
         Assert.Equal(limit.Granted.Select(take => take.At).Order(), limit.Granted.Select(take => take.At));
-        Assert.InRange(RateLimitKind.Instance.Write(limit.State).Length, 1, 1_000);
+        Assert.InRange(RateLimitFormat.Instance.Write(limit.State).Length, 1, 1_000);
         limit.AssertNeverMoreThanTheLimit();
     }
 
@@ -119,7 +119,7 @@ public sealed class RateMeterTests
             Assert.True(limit.Take(1, 600_000));
         }
 
-        Assert.InRange(RateLimitKind.Instance.Write(limit.State).Length, 1, 2_000 * RateLimit.MaxMeters);
+        Assert.InRange(RateLimitFormat.Instance.Write(limit.State).Length, 1, 2_000 * StoredRateLimit.MaxMeters);
     }
 
     [Fact]
@@ -269,15 +269,15 @@ public sealed class RateMeterTests
             limit.Now += 20;
             limit.Take(5, 600_000);
             limit.GiveBack(1);
-            ReadOnlyMemory<byte> written = RateLimitKind.Instance.Write(limit.State);
+            ReadOnlyMemory<byte> written = RateLimitFormat.Instance.Write(limit.State);
 
-            RateLimit read = RateLimitKind.Instance.Read(written)!;
+            StoredRateLimit read = RateLimitFormat.Instance.Read(written)!;
 
             Assert.Equal(
                 (limit.Meter.GetType(), limit.Meter.Remaining, limit.Meter.ResetMs),
                 (read.Meters[0].GetType(), read.Meters[0].Remaining, read.Meters[0].ResetMs)
             );
-            Assert.Equal(written.ToArray(), RateLimitKind.Instance.Write(read).ToArray());
+            Assert.Equal(written.ToArray(), RateLimitFormat.Instance.Write(read).ToArray());
         }
     }
 
@@ -302,7 +302,7 @@ public sealed class RateMeterTests
                 Wait = TimeSpan.FromMinutes(10),
             };
             long now = 0;
-            RateLimit? level = null;
+            StoredRateLimit? level = null;
             var taken = new List<(TakeOutcome Outcome, long Cost)>();
             long removed = 0;
             for (int i = 0; i < 40; i++)
@@ -315,7 +315,7 @@ public sealed class RateMeterTests
                 }
 
                 TakeOptions taking = options with { Cost = unit * random.Next(1, most + 1) };
-                Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(level, now);
+                Decision<StoredRateLimit?, TakeOutcome> applied = taking.ApplyTo(level, now);
                 if (applied.IsEffective)
                 {
                     level = applied.Content;
@@ -350,7 +350,7 @@ public sealed class RateMeterTests
 
         internal long Now { get; set; }
 
-        internal RateLimit? State { get; private set; }
+        internal StoredRateLimit? State { get; private set; }
 
         internal RateMeter Meter => State!.Meters[0];
 
@@ -363,7 +363,7 @@ public sealed class RateMeterTests
         internal bool Take(long cost, long waitMs)
         {
             TakeOptions taking = Options with { Cost = cost, Wait = TimeSpan.FromMilliseconds(waitMs) };
-            Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(State, Now);
+            Decision<StoredRateLimit?, TakeOutcome> applied = taking.ApplyTo(State, Now);
             State = applied.Content;
             if (applied.IsEffective)
             {

@@ -122,7 +122,7 @@ public sealed class TokenWaitsTests
     public Task Shutdown_reports_an_unknown_outcome_to_a_waiter_whose_reservation_stays(bool hasKey) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination going, Coordination staying) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance going, CoordinationInstance staying) = (cluster.Start(), cluster.Start());
             var bucket = new TakeOptions
             {
                 Limit = 1,

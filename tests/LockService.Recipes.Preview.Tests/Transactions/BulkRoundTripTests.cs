@@ -30,7 +30,7 @@ public sealed class BulkRoundTripTests
     public Task Transaction_that_changes_100_bound_keys() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination near = cluster.Start();
+            CoordinationInstance near = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 near.Locks.AcquireAsync("lock", new() { Owner = "me", Ttl = s_hour }, default)
             );
@@ -80,9 +80,9 @@ public sealed class BulkRoundTripTests
 
     private static IEnumerable<T> Names<T>(Func<string, T> create) => Enumerable.Range(0, 100).Select(number => create($"item-{number}"));
 
-    private static async Task AssertFewRoundTripsAsync(VirtualCluster cluster, Func<Coordination, Task> request)
+    private static async Task AssertFewRoundTripsAsync(VirtualCluster cluster, Func<CoordinationInstance, Task> request)
     {
-        Coordination distant = cluster.StartDistant(1, latencyMs: 10)[0];
+        CoordinationInstance distant = cluster.StartDistant(1, latencyMs: 10)[0];
         await cluster.PassAsync(TimeSpan.FromSeconds(2));
         TimeSpan start = cluster.Now;
 

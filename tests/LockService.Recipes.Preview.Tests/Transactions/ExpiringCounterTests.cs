@@ -18,7 +18,7 @@ public sealed class ExpiringCounterTests
     public Task Expired_counter_is_absent_for_conditions_reads_and_increments(bool isCreatedBySet, bool isNewInstance) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination first = cluster.Start();
+            CoordinationInstance first = cluster.Start();
             TransactionOperation create = isCreatedBySet
                 ? new TransactionOperation.SetCounter("c", 7, s_ttl)
                 : new TransactionOperation.Increment("c", new IncrementOptions { By = 7, Ttl = s_ttl });

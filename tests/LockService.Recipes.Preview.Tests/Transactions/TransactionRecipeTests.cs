@@ -33,8 +33,8 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Ack_increment_put_and_release_commit_together_only_while_the_lease_is_held()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
         await one.Queues.EnqueueAsync("jobs", TestMessages.Bodies(1, 2), null, default);
         LeasedMessage[] messages = [.. await one.Queues.DequeueAsync("jobs", 2, s_long, s_long, null, default)];
         string lease = (
@@ -72,7 +72,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Operations_see_earlier_effects_and_one_rejection_undoes_all()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         TransactionOperation[] steps =
         [
             new TransactionOperation.SetCounter("c", 5),
@@ -100,7 +100,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Read_only_transactions_see_a_constant_sum_during_concurrent_transfers()
     {
-        Coordination[] all = [_instances.Start(), _instances.Start()];
+        CoordinationInstance[] all = [_instances.Start(), _instances.Start()];
         foreach (string name in s_accounts)
         {
             await all[0].Counters.SetAsync(name, 100, StateCondition.None, null, default);
@@ -150,7 +150,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     public Task Increments_and_transactions_on_the_same_counter_all_complete() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] all = [cluster.Start(), cluster.Start()];
+            CoordinationInstance[] all = [cluster.Start(), cluster.Start()];
             TransactionOperation[] both =
             [
                 new TransactionOperation.Increment("hot", new IncrementOptions()),
@@ -179,7 +179,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Conditions_on_configuration_keys_terms_and_counters_select_the_branch()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         Leadership leader = await TestElections.ElectedAsync(one.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
         long tag = (await one.Configuration.PutAsync("k", Value("1"), StateCondition.None, null))!.Tag;
 
@@ -202,7 +202,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Bound_keys_can_be_changed_in_the_transaction_that_releases_their_lease()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         string lease = (
             await TestInstances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))
         ).LeaseId;
@@ -241,7 +241,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Leader_stores_its_state_and_resigns_in_one_transaction()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         Leadership leader = await TestElections.ElectedAsync(one.Elections.CampaignAsync("e", TestElections.Candidate("a"), default));
 
         var done = Assert.IsType<TransactionAnswer.Done>(
@@ -259,7 +259,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Ack_frees_capacity_for_an_enqueue_in_the_same_transaction()
     {
-        Coordination one = _instances.Start();
+        CoordinationInstance one = _instances.Start();
         await one.Queues.SetAsync("full", new QueueSettings { MaxLength = 1 }, StateCondition.None, null, default);
         await one.Queues.EnqueueAsync("full", TestMessages.Bodies(1), null, default);
         LeasedMessage[] message = [.. await one.Queues.DequeueAsync("full", 1, s_long, s_long, null, default)];
@@ -277,7 +277,7 @@ public sealed class TransactionRecipeTests(ZooKeeperFixture zooKeeper) : IClassF
     [Fact]
     public async Task Continuously_written_counters_can_be_read_in_one_snapshot()
     {
-        Coordination[] all = [_instances.Start(), _instances.Start()];
+        CoordinationInstance[] all = [_instances.Start(), _instances.Start()];
         using var stop = new CancellationTokenSource();
         Task[] writing =
         [

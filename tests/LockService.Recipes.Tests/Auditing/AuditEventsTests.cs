@@ -18,15 +18,15 @@ public sealed class AuditEventsTests
                 .IsType<AcquireResult.Granted>(await cluster.Start().Locks.AcquireAsync("job", s_holder, default))
                 .Grant;
             await cluster.PassAsync(TimeSpan.FromMinutes(20));
-            Coordination other = cluster.Start();
-            List<EndedLease> ended = [];
+            CoordinationInstance other = cluster.Start();
+            List<LeaseAuditEvent> ended = [];
             other.Get<AuditEvents>().LeaseEnded += ended.Add;
 
             Assert.True(await other.Locks.ReleaseAsync("job", held.LeaseId));
 
-            EndedLease lease = Assert.Single(ended);
+            LeaseAuditEvent lease = Assert.Single(ended);
             Assert.Equal(
-                new EndedLease("locks", "job", "stuck", held.FencingToken, LeaseEnding.Released, lease.GrantedAt, lease.EndZxid),
+                new LeaseAuditEvent("locks", "job", "stuck", held.FencingToken, LeaseEndReason.Released, lease.GrantedAt, lease.EndZxid),
                 lease
             );
             Assert.InRange((cluster.Clock.GetUtcNow() - lease.GrantedAt).TotalMinutes, 20, 20.1);
@@ -36,9 +36,9 @@ public sealed class AuditEventsTests
     public Task End_at_the_maximum_hold_time_is_distinguished_from_an_earlier_expiry() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
-            Dictionary<string, LeaseEnding> endings = [];
-            instance.Get<AuditEvents>().LeaseEnded += lease => endings.Add(lease.Name, lease.Ending);
+            CoordinationInstance instance = cluster.Start();
+            Dictionary<string, LeaseEndReason> endings = [];
+            instance.Get<AuditEvents>().LeaseEnded += lease => endings.Add(lease.Name, lease.Reason);
             AcquireOptions limited = s_holder with { Ttl = TimeSpan.FromSeconds(10), MaxHold = TimeSpan.FromSeconds(15) };
             await instance.Locks.AcquireAsync("crashed", limited, default);
             await instance.Locks.AcquireAsync("long-ttl", limited with { Ttl = TimeSpan.FromHours(1) }, default);
@@ -48,8 +48,8 @@ public sealed class AuditEventsTests
             Assert.NotNull(await instance.Locks.RenewAsync("renewed", held.LeaseId, null, default));
             await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
-            Assert.Equal(LeaseEnding.Expired, endings["crashed"]);
-            Assert.Equal(LeaseEnding.MaxHold, endings["long-ttl"]);
-            Assert.Equal(LeaseEnding.MaxHold, endings["renewed"]);
+            Assert.Equal(LeaseEndReason.Expired, endings["crashed"]);
+            Assert.Equal(LeaseEndReason.MaxHold, endings["long-ttl"]);
+            Assert.Equal(LeaseEndReason.MaxHold, endings["renewed"]);
         });
 }

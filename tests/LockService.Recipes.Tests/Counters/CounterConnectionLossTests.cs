@@ -59,7 +59,7 @@ public sealed class CounterConnectionLossTests(ZooKeeperFixture zookeeper, ITest
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             network.Refuse(TimeSpan.FromSeconds(5));
             network.Cut();

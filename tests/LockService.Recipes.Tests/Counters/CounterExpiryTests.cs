@@ -184,7 +184,7 @@ public sealed class CounterExpiryTests
     public Task Time_in_which_no_instance_runs_does_not_count() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination first = cluster.Start();
+            CoordinationInstance first = cluster.Start();
             await first.Counters.IncrementAsync("c", s_expiring, default);
             await first.DisposeAsync();
             await cluster.PassAsync(TimeSpan.FromMinutes(1));

@@ -61,10 +61,10 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await instance.Counters.IncrementAsync("other", new IncrementOptions(), CancellationToken.None);
         await instance.Direct.CreateAsync(Path, System.Text.Encoding.UTF8.GetBytes(data));
 
-        await Assert.ThrowsAsync<WrongKindException>(() =>
+        await Assert.ThrowsAsync<UnreadableDataException>(() =>
             instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
         );
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
+        await Assert.ThrowsAsync<UnreadableDataException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
         Assert.Equal(data, await instance.TextAsync(Path));
     }
 

@@ -10,7 +10,7 @@ namespace LockService.Recipes.Tests.Counters;
 
 /// <summary>
 /// Tests how <see cref="CounterRecipe"/> removes a counter, and when the sweep deletes the empty znode that remains
-/// (<see cref="Tombstones"/>).
+/// (<see cref="TombstoneSweep"/>).
 /// </summary>
 public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
@@ -68,12 +68,12 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         await instance.Direct.CreateAsync(Path, "1"u8.ToArray());
         await instance.Direct.CreateAsync($"{Path}/child");
 
-        await Assert.ThrowsAsync<WrongKindException>(() =>
+        await Assert.ThrowsAsync<UnreadableDataException>(() =>
             instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
         );
-        await Assert.ThrowsAsync<WrongKindException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
-        await Assert.ThrowsAsync<WrongKindException>(() => SetAsync(instance, 2));
-        await Assert.ThrowsAsync<WrongKindException>(() => RemoveAsync(instance));
+        await Assert.ThrowsAsync<UnreadableDataException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
+        await Assert.ThrowsAsync<UnreadableDataException>(() => SetAsync(instance, 2));
+        await Assert.ThrowsAsync<UnreadableDataException>(() => RemoveAsync(instance));
         Assert.Equal("1", await instance.TextAsync(Path));
     }
 
@@ -82,15 +82,15 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new FaultyClock(TimeProvider.System);
-        Tombstones sweeper = Sweeper(instance, clock);
+        TombstoneSweep sweeper = Sweeper(instance, clock);
         await SetAsync(instance, 1);
         await RemoveAsync(instance);
-        await SweepForAsync(sweeper, clock, Tombstones.Kept - TimeSpan.FromMinutes(1));
+        await SweepForAsync(sweeper, clock, TombstoneSweep.Kept - TimeSpan.FromMinutes(1));
         Assert.NotNull(await instance.Direct.ExistsAsync(Path));
 
         await SetAsync(instance, 2);
         await RemoveAsync(instance);
-        await SweepForAsync(sweeper, clock, Tombstones.Kept - TimeSpan.FromMinutes(1));
+        await SweepForAsync(sweeper, clock, TombstoneSweep.Kept - TimeSpan.FromMinutes(1));
         Assert.NotNull(await instance.Direct.ExistsAsync(Path));
         await SweepForAsync(sweeper, clock, TimeSpan.FromMinutes(2));
 
@@ -103,11 +103,11 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new FaultyClock(TimeProvider.System);
-        Tombstones sweeper = Sweeper(instance, clock);
+        TombstoneSweep sweeper = Sweeper(instance, clock);
         await SetAsync(instance, 1);
         await RemoveAsync(instance);
         await sweeper.SweepAsync(CancellationToken.None);
-        clock.MonotonicOffset += Tombstones.Kept * 2;
+        clock.MonotonicOffset += TombstoneSweep.Kept * 2;
 
         await sweeper.SweepAsync(CancellationToken.None);
 
@@ -122,7 +122,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         await SetAsync(instance, 1);
         await instance.Direct.CreateAsync("/lockservice/counters/kazoo");
 
-        await SweepForAsync(Sweeper(instance, clock), clock, Tombstones.Kept * 2);
+        await SweepForAsync(Sweeper(instance, clock), clock, TombstoneSweep.Kept * 2);
 
         Assert.NotNull(await instance.Direct.ExistsAsync(Path));
         Assert.NotNull(await instance.Direct.ExistsAsync("/lockservice/counters/kazoo"));
@@ -133,7 +133,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new FaultyClock(TimeProvider.System);
-        var sweeper = new Tombstones(
+        var sweeper = new TombstoneSweep(
             "/lockservice/counters",
             instance.Store,
             instance.Pipelines,
@@ -153,7 +153,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         await SweepForAsync(sweeper, clock, TimeSpan.FromMinutes(9));
         Assert.NotNull(await instance.Direct.ExistsAsync(Path));
 
-        await SweepForAsync(sweeper, clock, Tombstones.Kept);
+        await SweepForAsync(sweeper, clock, TombstoneSweep.Kept);
         Assert.Null(await instance.Direct.ExistsAsync(Path));
     }
 
@@ -172,11 +172,11 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         Assert.True(after.Version > before.Version);
     }
 
-    private static Tombstones Sweeper(TestInstance instance, TimeProvider clock) =>
+    private static TombstoneSweep Sweeper(TestInstance instance, TimeProvider clock) =>
         new("/lockservice/counters", instance.Store, instance.Pipelines, instance.Options, clock);
 
     /// <summary>Sweeps once a minute for the given time, including at its start and its end.</summary>
-    private static async Task SweepForAsync(Tombstones sweeper, FaultyClock clock, TimeSpan time)
+    private static async Task SweepForAsync(TombstoneSweep sweeper, FaultyClock clock, TimeSpan time)
     {
         await sweeper.SweepAsync(CancellationToken.None);
         for (TimeSpan passed = TimeSpan.Zero; passed < time; passed += TimeSpan.FromMinutes(1))

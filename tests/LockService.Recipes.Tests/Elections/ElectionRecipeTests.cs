@@ -200,7 +200,7 @@ public sealed class ElectionRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixt
     [Fact]
     public async Task Election_and_lock_with_the_same_name_are_independent()
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         Leadership leader = await ElectedAsync(instance.Elections.CampaignAsync("e", Candidate("a"), default));
         LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("e", new AcquireOptions { Owner = "me" }, default));
 

@@ -18,7 +18,9 @@ internal static class NetworkFaults
             StoreDeadline = TimeSpan.FromSeconds(20),
         };
 
-    /// <summary>An outage that expires the session of an instance started with <see cref="s_patient"/>, but does not make it drain.</summary>
+    /// <summary>
+    /// An outage that expires the session of an instance started with <see cref="s_patient"/>, but does not make it drain.
+    /// </summary>
     internal static readonly TimeSpan s_expired = TimeSpan.FromSeconds(3);
 
     internal static void Disconnect(VirtualNetwork network, TimeSpan time)
@@ -28,9 +30,9 @@ internal static class NetworkFaults
     }
 
     /// <summary>Starts an instance, lets it create the znodes that a first request needs, and then slows its network down.</summary>
-    internal static async Task<Coordination> StartSlowAsync(VirtualCluster cluster, VirtualNetwork network)
+    internal static async Task<CoordinationInstance> StartSlowAsync(VirtualCluster cluster, VirtualNetwork network)
     {
-        Coordination instance = cluster.Start(network: network);
+        CoordinationInstance instance = cluster.Start(network: network);
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_tenMinuteWait, default));
         await cluster.PassAsync(s_second);
         network.Latency = s_second / 10;

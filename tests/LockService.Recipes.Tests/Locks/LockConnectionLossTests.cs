@@ -58,7 +58,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             await cluster.PassAsync(s_moment);
             network.Strike(fault, kind);
 
@@ -74,7 +74,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
@@ -95,7 +95,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
@@ -116,7 +116,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await cluster.PassAsync(s_moment);
@@ -136,7 +136,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(s_patient, network);
+            CoordinationInstance instance = cluster.Start(s_patient, network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await cluster.PassAsync(s_moment);
@@ -156,7 +156,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(s_patient, network);
+            CoordinationInstance instance = cluster.Start(s_patient, network);
             await cluster.PassAsync(s_moment);
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(s_expired);
@@ -174,7 +174,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(s_patient, network);
+            CoordinationInstance instance = cluster.Start(s_patient, network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await cluster.PassAsync(s_moment);
@@ -194,7 +194,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
@@ -211,7 +211,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
 
@@ -226,7 +226,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             var deadline = TimeSpan.FromSeconds(2.5);
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             network.Refuse(deadline * 5);
@@ -256,7 +256,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
     [Fact]
     public async Task Draining_fails_a_waiter_that_is_retrying_a_read_during_an_outage()
     {
-        Coordination instance = await StartBehindProxyAsync();
+        CoordinationInstance instance = await StartBehindProxyAsync();
         await TestInstances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_try, default));
         _proxy.Refuse();
         Task struck = _proxy.CutBeforeForwarding(RequestKind.MultiRead);
@@ -274,7 +274,7 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
     [InlineData(RequestKind.MultiRead)]
     public async Task Rejection_is_returned_despite_a_lost_reply(RequestKind kind)
     {
-        Coordination instance = await StartBehindProxyAsync();
+        CoordinationInstance instance = await StartBehindProxyAsync();
         await TestInstances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_try, default));
         Task struck = _proxy.DropNextReply(kind);
 
@@ -291,9 +291,9 @@ public sealed class LockConnectionLossTests(ZooKeeperFixture zooKeeper) : IClass
     private static async Task HeldOnlyByAsync(VirtualCluster cluster, LeaseGrant grant) =>
         Assert.Equal(grant.FencingToken, (await cluster.Observer.HolderAsync("report")).CreatedZxid);
 
-    private async Task<Coordination> StartBehindProxyAsync()
+    private async Task<CoordinationInstance> StartBehindProxyAsync()
     {
-        Coordination instance = _instances.Start(_proxy.ConnectString);
+        CoordinationInstance instance = _instances.Start(_proxy.ConnectString);
         // Wait for the registration, so that the injected faults hit the recipe's requests.
         await Eventually.TrueAsync("the instance is registered", async () => await _instances.IsRegisteredAsync(instance));
         return instance;

@@ -19,7 +19,7 @@ public sealed class LockFairnessTests
     public Task Busy_instance_pauses_for_another_instance_only_until_that_instance_has_written() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, LatencyMs);
+            CoordinationInstance[] instances = cluster.StartDistant(2, LatencyMs);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             var grants = new List<TimeSpan>();
             bool isOver = false;
@@ -47,7 +47,7 @@ public sealed class LockFairnessTests
             // most seven round trips. If the busy instance waited for the pause to time out, the gap would be ten round trips.
             Assert.InRange(grants.Zip(grants.Skip(1), (previous, next) => (next - previous).TotalMilliseconds).Max(), 0, 7 * 2 * LatencyMs);
 
-            async Task CycleAsync(Coordination instance)
+            async Task CycleAsync(CoordinationInstance instance)
             {
                 LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
                 grants.Add(cluster.Now);
@@ -62,7 +62,10 @@ public sealed class LockFairnessTests
     public Task Instances_with_a_higher_latency_to_ZooKeeper_are_not_starved(int count, int latencyMs) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination near, Coordination[] far) = (cluster.StartDistant(1, latencyMs: 0.5)[0], cluster.StartDistant(count, latencyMs));
+            (CoordinationInstance near, CoordinationInstance[] far) = (
+                cluster.StartDistant(1, latencyMs: 0.5)[0],
+                cluster.StartDistant(count, latencyMs)
+            );
 
             await WhileBusyAsync(cluster, near, s_wait, () => Task.WhenAll(
                     far.Select(async instance =>
@@ -77,7 +80,7 @@ public sealed class LockFairnessTests
     public Task Release_in_a_transaction_is_not_starved_by_continuous_readers_on_another_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, LatencyMs);
+            CoordinationInstance[] instances = cluster.StartDistant(2, LatencyMs);
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default)
             );
@@ -90,7 +93,7 @@ public sealed class LockFairnessTests
         });
 
     /// <summary>Runs an action while eight clients of one instance acquire and release the lock continuously.</summary>
-    private static async Task WhileBusyAsync(VirtualCluster cluster, Coordination instance, AcquireOptions options, Func<Task> act)
+    private static async Task WhileBusyAsync(VirtualCluster cluster, CoordinationInstance instance, AcquireOptions options, Func<Task> act)
     {
         await cluster.PassAsync(TimeSpan.FromSeconds(1));
         bool isOver = false;

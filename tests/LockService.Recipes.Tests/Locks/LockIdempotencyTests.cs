@@ -23,8 +23,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Retried_acquire_returns_the_same_lease_through_any_instance()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
 
         LeaseGrant first = await GrantedAsync(one, "k");
         KeyedRequest request = TestKeys.Request("k", scope: "l");
@@ -38,8 +38,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Concurrent_duplicates_on_two_instances_receive_one_lease()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
         for (int i = 0; i < 20; i++)
         {
             LeaseGrant[] grants = await Task.WhenAll(GrantedAsync(one, $"k{i}", name: $"l{i}"), GrantedAsync(two, $"k{i}", name: $"l{i}"));
@@ -52,8 +52,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Duplicates_waiting_on_two_instances_both_receive_the_same_lease()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
         LeaseGrant held = await GrantedAsync(one, "before");
         Task<AcquireResult>[] waiting =
         [
@@ -93,8 +93,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public Task Each_retry_restarts_the_ttl() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination one = cluster.Start();
-            Coordination two = cluster.Start();
+            CoordinationInstance one = cluster.Start();
+            CoordinationInstance two = cluster.Start();
             var ttl = TimeSpan.FromSeconds(2);
             LeaseGrant first = await GrantedAsync(one, "k", ttl);
 
@@ -111,7 +111,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public Task Retry_reports_its_own_waited_time_so_the_client_never_overestimates_the_lease() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             LeaseGrant before = await GrantedAsync(instance, "before");
             TimeSpan came = cluster.Now;
             Task<LeaseGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
@@ -128,7 +128,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
             Assert.InRange(first.Waited, waited - TimeSpan.FromMilliseconds(1), waited + TimeSpan.FromMilliseconds(5));
             Assert.Equal(first.Ttl, again.Ttl);
-            Assert.InRange(believed, repeated + first.Ttl, renewed + (await cluster.Observer.RecordAsync("l")).Lease);
+            Assert.InRange(believed, repeated + first.Ttl, renewed + (await cluster.Observer.RecordAsync("l")).Duration);
         });
 
     [Theory]
@@ -137,7 +137,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public Task Retry_with_same_key_within_10s_keeps_queue_position_and_restarts_wait_timeout(bool elsewhere) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(), cluster.Start());
             var ttl = TimeSpan.FromMinutes(5);
             LeaseGrant held = await GrantedAsync(one, "before", ttl);
             using var connection = new CancellationTokenSource();
@@ -171,7 +171,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public Task Retry_without_a_wait_withdraws_the_waiting_attempt(bool elsewhere, bool isDisconnectNoticed) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await GrantedAsync(one, "before", TimeSpan.FromMinutes(5));
             using var connection = new CancellationTokenSource();
             AcquireOptions Attempt(TimeSpan wait) => Options(TestKeys.Request("k", scope: "l")) with { Wait = wait };
@@ -196,7 +196,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Late_retry_does_not_shorten_a_lease_that_was_renewed_for_longer()
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         LeaseGrant first = await GrantedAsync(instance, "k");
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(30), CancellationToken.None);
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), CancellationToken.None);
@@ -206,14 +206,14 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
 
         Assert.Equal(TimeSpan.FromSeconds(60), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(60), renewed!.Ttl);
-        Assert.Equal(TimeSpan.FromSeconds(60), (await RecordAsync()).Lease);
+        Assert.Equal(TimeSpan.FromSeconds(60), (await RecordAsync()).Duration);
     }
 
     [Fact]
     public Task Retry_after_the_lease_has_ended_reports_that_and_does_not_acquire_again() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
             await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 0);
             KeyedRequest request = TestKeys.Request("k", scope: "l");
@@ -232,7 +232,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Rejected_acquire_is_not_recorded_and_its_key_can_be_reused()
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         LeaseGrant holder = await GrantedAsync(instance, "holder");
         Assert.IsType<AcquireResult.Held>(
             await instance.Locks.AcquireAsync("l", Options(TestKeys.Request("k", scope: "l")), CancellationToken.None)
@@ -245,8 +245,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     [Fact]
     public async Task Retried_renewal_renews_again_and_retried_release_finds_the_lease_ended()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
         LeaseGrant grant = await GrantedAsync(one, "k");
         LeaseGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, CancellationToken.None);
         LeaseGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, CancellationToken.None);
@@ -264,8 +264,13 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public async Task Grant_to_a_disconnected_client_is_kept_for_its_retry(bool waited)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
-        Coordination one = _instances.Start(proxy.ConnectString, options => options with { SessionTimeout = TimeSpan.FromSeconds(40) });
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start(proxy.ConnectString, options =>
+            options with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(40),
+            }
+        );
+        CoordinationInstance two = _instances.Start();
         LeaseGrant? before = waited ? await GrantedAsync(two, "before") : null;
         await GrantedAsync(one, "warm", name: "other");
         using var leaving = new CancellationTokenSource();
@@ -303,8 +308,8 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
     public async Task Retried_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool response)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
-        Coordination one = _instances.Start(proxy.ConnectString);
-        Coordination two = _instances.Start();
+        CoordinationInstance one = _instances.Start(proxy.ConnectString);
+        CoordinationInstance two = _instances.Start();
         LeaseGrant? grant = verb == "acquire" ? null : await GrantedAsync(one, "before");
         await GrantedAsync(one, "k", name: "other");
         Task struck = response ? proxy.DropNextReply(RequestKind.Multi) : proxy.CutBeforeForwarding(RequestKind.Multi);
@@ -315,7 +320,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         Assert.Equal(verb == "release" ? ["True", "False", "False"] : [responses[0], responses[0], responses[0]], responses);
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ReadHoldersAndWaitersAsync("l")).Count);
 
-        async Task<string> CallAsync(Coordination instance) =>
+        async Task<string> CallAsync(CoordinationInstance instance) =>
             verb switch
             {
                 "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
@@ -334,7 +339,7 @@ public sealed class LockIdempotencyTests(ZooKeeperFixture zookeeper) : IClassFix
         };
 
     private static Task<LeaseGrant> GrantedAsync(
-        Coordination instance,
+        CoordinationInstance instance,
         string key,
         TimeSpan? ttl = null,
         TimeSpan wait = default,

@@ -40,7 +40,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Assert.Equal(TimeSpan.FromSeconds(30), grant.Ttl);
         Assert.True(grant.FencingToken > 0);
         LeaseResourceState state = await locks.GetAsync("report", default);
-        LeaseHolder holder = Assert.Single(state.Holders);
+        HolderSummary holder = Assert.Single(state.Holders);
         Assert.Equal(("billing-7", grant.FencingToken, "42"), (holder.Owner, holder.FencingToken, holder.Metadata["job"]));
         Assert.Equal(grant.AcquiredAt, holder.AcquiredAt);
         Assert.InRange(holder.Remaining!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -256,7 +256,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Draining_fails_the_waiters_and_removes_them_from_the_queue() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination draining = cluster.Start();
+            CoordinationInstance draining = cluster.Start();
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
@@ -275,7 +275,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public Task Draining_instance_still_grants_a_free_lock() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination draining = cluster.Start();
+            CoordinationInstance draining = cluster.Start();
             draining.Drain();
             await cluster.PassAsync(TimeSpan.FromSeconds(4));
 
@@ -287,7 +287,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination away = cluster.StartWithoutSweeps(
+            await using CoordinationInstance away = cluster.StartWithoutSweeps(
                 options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );
@@ -324,7 +324,7 @@ public sealed class LockRecipeTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [Fact]
     public async Task Lease_outlives_the_session_and_the_instance_that_granted_it()
     {
-        Coordination granting = _instances.Start();
+        CoordinationInstance granting = _instances.Start();
         LeaseGrant held = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try, default));
         await granting.DisposeAsync();
 

@@ -16,7 +16,7 @@ public sealed class LocalQueuesTests
     public Task Idle_queues_are_evicted_at_10000_queues_and_queues_with_pending_requests_are_kept() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             (LocalQueues local, QueueInboxes inboxes) = (instance.Get<LocalQueues>(), instance.Get<QueueInboxes>());
             await instance.Queues.EnqueueAsync("idle", Bodies(1), default);
             Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("awaited", 1, s_minute, s_minute, default);

@@ -186,7 +186,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
         {
             Change.Redrive or Change.KeyedRedrive or Change.Purge or Change.KeyedPurge => "2",
             Change.KeyedPause => $"{true}",
-            Change.KeyedMove or Change.KeyedMessageRemoval => $"{MessageChange.Done}",
+            Change.KeyedMove or Change.KeyedMessageRemoval => $"{MessageChangeResult.Done}",
             Change.Removal or Change.KeyedRemoval => $"{RemoveResult.Removed}",
             _ => "",
         };

@@ -203,7 +203,7 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
     public Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, CancellationToken.None);
 
             instance.Drain();

@@ -32,7 +32,7 @@ public sealed class QueueRoundTripTests
     public Task Calls_take_few_round_trips_if_another_instance_wrote_last(bool hasBacklog, int waitMs, int idleMs, string expected) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
             TimeSpan minute = TimeSpan.FromMinutes(1);
             var counts = new List<(string Call, int RoundTrips)>();
             for (int i = 0; hasBacklog && i < Rounds; i++)
@@ -75,7 +75,7 @@ public sealed class QueueRoundTripTests
     public Task Dequeue_takes_three_round_trips_after_a_conflict_and_one_again_when_the_conflicts_stop() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             QueueRecipe queues = cluster.StartDistant(1, RoundTripMs / 2)[0].Queues;
             TimeSpan minute = TimeSpan.FromMinutes(1);
             await queues.EnqueueAsync("q", TestMessages.Bodies(0, 1), default);

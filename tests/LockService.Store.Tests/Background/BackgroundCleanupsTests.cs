@@ -21,7 +21,9 @@ public sealed class BackgroundCleanupsTests
             await using BackgroundCleanups cleanups = NewCleanups(cluster, () => true);
             int attempts = 0;
 
-            cleanups.Run(() => ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new WrongKindException("unreadable"));
+            cleanups.Run(() =>
+                ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new UnreadableDataException("unreadable")
+            );
             await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             Assert.Equal((3, 0), (attempts, cleanups.Pending));

@@ -30,7 +30,7 @@ public sealed class BackgroundWorkTests
     {
         using var trace = new Activity("request");
         trace.Start();
-        (StoreAccount.Current, ReadConsistency.AllowsStale, WorkSlot.Current) = ("billing", true, Stream.Null);
+        (StoreAccount.Current, ReadConsistency.AllowsStale, LoadSheddingSlot.Current) = ("billing", true, Stream.Null);
         List<object?[]> seen = [];
 
         Task work = _background.RunAsync("testing", async () =>
@@ -50,7 +50,7 @@ public sealed class BackgroundWorkTests
             seen
         );
 
-        static object?[] Ambient() => [StoreAccount.Current, ReadConsistency.AllowsStale, WorkSlot.Current, Activity.Current];
+        static object?[] Ambient() => [StoreAccount.Current, ReadConsistency.AllowsStale, LoadSheddingSlot.Current, Activity.Current];
     }
 
     [Theory]
@@ -129,8 +129,8 @@ public sealed class BackgroundWorkTests
         XunitException failure = await Assert.ThrowsAsync<XunitException>(() =>
             Scenario.RunAsync(async cluster =>
             {
-                await using Coordination instance = cluster.StartWithoutSweeps();
-                instance.Get<Sweeps>().Add("the test's znodes", _ => Task.FromException(new InvalidOperationException("Injected.")));
+                await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+                instance.Get<SweepRunner>().Add("the test's znodes", _ => Task.FromException(new InvalidOperationException("Injected.")));
                 instance.Lifecycle.StartBackgroundTasks();
                 await cluster.PassAsync(TimeSpan.FromSeconds(5));
             })

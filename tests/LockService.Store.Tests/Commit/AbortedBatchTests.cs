@@ -19,7 +19,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant grant = await TestInstances.GrantedAsync(
                 instance.Locks.AcquireAsync("x", new AcquireOptions { Owner = "me" }, default)
             );
@@ -41,7 +41,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
 
@@ -61,7 +61,7 @@ public sealed class AbortedBatchTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await pipelines.CommitAsync(new AtomicWrite("a").Create("/parent", default, CreateMode.Persistent), default);
             AtomicWrite creation = new AtomicWrite("a").Create("/parent/child", default, CreateMode.Persistent);
@@ -82,7 +82,7 @@ public sealed class AbortedBatchTests
     private static async Task<T> RunInOneBatchAsync<T>(
         VirtualCluster cluster,
         VirtualNetwork network,
-        Coordination instance,
+        CoordinationInstance instance,
         Func<Task> first,
         Func<Task<T>> second
     )

@@ -110,7 +110,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             var unclaimed = new TaskCompletionSource<CommitResult>();
@@ -133,7 +133,7 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             Assert.True((await pipelines.CommitAsync(new AtomicWrite("/").Check("/", -1), default)).Committed);
             network.CutBeforeForwarding(RequestKind.Multi);

@@ -18,7 +18,7 @@ public sealed class CommitOrderTests
     public Task Requests_for_one_resource_keep_their_order_while_other_writes_occupy_the_pipelines() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.StartDistant(1, latencyMs: 10)[0];
+            CoordinationInstance instance = cluster.StartDistant(1, latencyMs: 10)[0];
             TimeSpan minute = TimeSpan.FromMinutes(1);
             var options = new AcquireOptions { Owner = "me", Wait = minute };
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
@@ -55,7 +55,7 @@ public sealed class CommitOrderTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             CommitPipelines pipelines = instance.Get<CommitPipelines>();
             await Task.WhenAll(Enumerable.Range(0, 4).Select(i => pipelines.CommitAsync(Creation($"/{i}"), default)));
             network.Strike(fault, RequestKind.Multi);
@@ -79,7 +79,7 @@ public sealed class CommitOrderTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             TimeSpan minute = TimeSpan.FromMinutes(1);
-            Coordination instance = cluster.Start(options => options with { StoreDeadline = TimeSpan.FromSeconds(0.5) }, network);
+            CoordinationInstance instance = cluster.Start(options => options with { StoreDeadline = TimeSpan.FromSeconds(0.5) }, network);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             QueueRecipe queues = instance.Queues;
             // The second enqueue caches the queue, so that later requests write without a read.

@@ -182,15 +182,15 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
         var part = new Touching();
         var write = new PendingWrite(new AtomicWrite("a").Add(part, new WriteOperation.SetData("/a", default, 0)), long.MaxValue, 0);
         var batch = new Batch([write]);
-        Attempt first = batch.NextAttempt("/sequence", expectedVersion: 0, number: 1)!;
-        batch.LeaveOpen(first);
+        BatchAttempt first = batch.NextAttempt("/sequence", expectedVersion: 0, number: 1)!;
+        batch.MarkOutcomeUnknown(first);
         batch.Reject(write, CommitResult.Rejected(write.Write, ErrorCode.BadVersion, failedIndex: 0));
 
-        batch.Applied(first, default(Stat) with { ModifiedZxid = 7 });
+        batch.CompleteApplied(first, default(Stat) with { ModifiedZxid = 7 });
 
         Assert.True((await write.Result).Committed);
         Assert.Equal((true, ErrorCode.Ok, 7), (part.IsDone, part.Rejection, part.Zxid));
     }
 
-    private sealed class Touching : WritePart;
+    private sealed class Touching : WriteAttachment;
 }

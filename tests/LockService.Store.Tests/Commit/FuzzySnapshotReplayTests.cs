@@ -34,7 +34,7 @@ public sealed class FuzzySnapshotReplayTests
         Scenario.RunAsync(async cluster =>
         {
             IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
-            Coordination instance = cluster.Start(WithBridge);
+            CoordinationInstance instance = cluster.Start(WithBridge);
             for (int round = 0; round < 2; round++)
             {
                 LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_short, default));
@@ -68,8 +68,8 @@ public sealed class FuzzySnapshotReplayTests
         Scenario.RunAsync(async cluster =>
         {
             IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
-            await using Coordination instance = cluster.StartWithoutSweeps();
-            var samples = new UsageSamples(instance.Get<StoreReader>(), "/lockservice");
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var samples = new UsageSamples(instance.Get<StoreClient>(), "/lockservice");
             for (int round = 0; round < 2; round++)
             {
                 await instance.Counters.SetAsync("c", round, StateCondition.None, default);

@@ -101,7 +101,7 @@ public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClas
     [InlineData("remove")]
     public async Task Keyed_write_whose_record_is_denied_fails_at_once_and_is_not_applied(string verb)
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, CancellationToken.None));
         await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, CancellationToken.None);
         KeyedRequest key = Key("k", scope: verb);

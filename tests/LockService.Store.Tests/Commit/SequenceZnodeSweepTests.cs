@@ -21,7 +21,7 @@ public sealed class SequenceZnodeSweepTests
         Scenario.RunAsync(async cluster =>
         {
             const string Markers = "/lockservice/commit";
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await IncrementAsync(instance, "k");
             await cluster.PassAsync(s_moment);
             await cluster.Observer.CreateAsync("/lockservice/instances/zzalive");
@@ -50,7 +50,11 @@ public sealed class SequenceZnodeSweepTests
         {
             var log = new FakeLogCollector();
             VirtualNetwork network = cluster.NewNetwork();
-            await using var partitioned = new Coordination(cluster.Options(network), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await using var partitioned = new CoordinationInstance(
+                cluster.Options(network),
+                cluster.Clock,
+                cluster.NewLogs(log.NewFactory())
+            );
             await IncrementAsync(partitioned, "before");
             await IncrementAsync(cluster.Start(), "other");
 

@@ -66,7 +66,7 @@ public abstract class DocumentExactlyOnceTests(ZooKeeperFixture zookeeper, LossR
                 await elsewhere.RateLimits.TakeAsync("a", s_slow, null, default);
                 var asked = new AcquireOptions { Owner = "loader", Ttl = TimeSpan.FromMinutes(5) };
                 string lease = Assert.IsType<OnceResult.Loader>(await elsewhere.Once.GetAsync("v", asked, default)).Grant.LeaseId;
-                await instance.Time.KnownAsync(default);
+                await instance.Time.EnsureSynchronizedAsync(default);
                 await elsewhere.Configuration.PutAsync("c", Text("old"), StateCondition.None, null);
 
                 Func<Task?, Task> lose = Losses.Arrange(instance, loss);

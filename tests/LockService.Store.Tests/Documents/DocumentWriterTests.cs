@@ -21,7 +21,7 @@ public sealed class DocumentWriterTests
     public Task Steady_releases_of_leases_with_bound_keys_do_not_starve_each_other() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.StartDistant(1, latencyMs: 4)[0];
+            CoordinationInstance instance = cluster.StartDistant(1, latencyMs: 4)[0];
             var shared = new AcquireOptions { Owner = "me", Mode = LockMode.Shared };
             var leaseIds = new List<string>();
             for (int i = 0; i < 120; i++)
@@ -53,7 +53,7 @@ public sealed class DocumentWriterTests
     public Task Expiry_of_a_lease_with_a_bound_key_requests_no_turn() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.StartDistant(1, latencyMs: 4)[0];
+            CoordinationInstance instance = cluster.StartDistant(1, latencyMs: 4)[0];
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
             LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
             var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
@@ -70,8 +70,8 @@ public sealed class DocumentWriterTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination slow = cluster.Start(network: network);
-            Coordination other = cluster.Start();
+            CoordinationInstance slow = cluster.Start(network: network);
+            CoordinationInstance other = cluster.Start();
             for (int i = 0; i < 3; i++)
             {
                 await IncrementAsync(slow);
@@ -96,8 +96,8 @@ public sealed class DocumentWriterTests
         {
             TimeSpan latency = TimeSpan.FromMilliseconds(130);
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination slow = cluster.Start(network: network);
-            Coordination other = cluster.Start();
+            CoordinationInstance slow = cluster.Start(network: network);
+            CoordinationInstance other = cluster.Start();
             await IncrementAsync(slow);
             await IncrementAsync(other);
             await IncrementAsync(slow);
@@ -114,6 +114,6 @@ public sealed class DocumentWriterTests
             Assert.Equal(new IncrementResult(8, 8, false), await bounded);
         });
 
-    private static Task<IncrementResult> IncrementAsync(Coordination instance, long max = long.MaxValue) =>
+    private static Task<IncrementResult> IncrementAsync(CoordinationInstance instance, long max = long.MaxValue) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions { Max = max }, default);
 }

@@ -11,8 +11,8 @@ using Xunit;
 namespace LockService.Store.Tests.Documents;
 
 /// <summary>
-/// Tests that <see cref="PlainPolicy{T}"/> and <see cref="DocumentDeletion"/> detect a znode that was re-created while the instance that
-/// had read it was frozen (the ABA problem).
+/// Tests that <see cref="ChildlessDocumentPolicy{T}"/> and <see cref="ObsoleteZnodeDeleter"/> detect a znode that was re-created while the
+/// instance that had read it was frozen (the ABA problem).
 /// </summary>
 public sealed class RecreatedDocumentTests
 {
@@ -26,10 +26,15 @@ public sealed class RecreatedDocumentTests
     public Task Increment_after_a_freeze_counts_from_the_recreated_counter(bool losesSession) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination sweeping = cluster.Start();
+            CoordinationInstance sweeping = cluster.Start();
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock);
-            await using var frozen = new Coordination(cluster.Options(network), clock, cluster.NewLogs(), runsBackgroundTasks: false);
+            await using var frozen = new CoordinationInstance(
+                cluster.Options(network),
+                clock,
+                cluster.NewLogs(),
+                runsBackgroundTasks: false
+            );
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
             clock.Suspend();
@@ -53,7 +58,7 @@ public sealed class RecreatedDocumentTests
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock);
             CoordinationOptions options = cluster.Options(network) with { SessionTimeout = TimeSpan.FromSeconds(4) };
-            await using var frozen = new Coordination(options, clock, cluster.NewLogs(), runsBackgroundTasks: false);
+            await using var frozen = new CoordinationInstance(options, clock, cluster.NewLogs(), runsBackgroundTasks: false);
             await frozen.Counters.IncrementAsync("c", new IncrementOptions(), default);
 
             clock.Suspend();
@@ -74,13 +79,13 @@ public sealed class RecreatedDocumentTests
     public Task Frozen_sweep_does_not_delete_a_counter_that_was_recreated_with_the_version_of_its_tombstone() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination sweeping = cluster.Start();
-            await using Coordination frozen = cluster.StartWithoutSweeps();
+            CoordinationInstance sweeping = cluster.Start();
+            await using CoordinationInstance frozen = cluster.StartWithoutSweeps();
             await sweeping.Counters.SetAsync("c", 1, StateCondition.None, default);
             await sweeping.Counters.RemoveAsync("c", StateCondition.None, default);
-            DocumentDeletion deletion = await DocumentDeletion.BeginAsync(
+            ObsoleteZnodeDeleter deleter = await ObsoleteZnodeDeleter.BeginAsync(
                 "/lockservice/counters",
-                frozen.Get<StoreReader>(),
+                frozen.Get<StoreClient>(),
                 frozen.Get<CommitPipelines>(),
                 cluster.Clock,
                 default
@@ -91,7 +96,7 @@ public sealed class RecreatedDocumentTests
             await sweeping.Counters.SetAsync("c", 999, StateCondition.None, default);
             await sweeping.Counters.IncrementAsync("c", new IncrementOptions(), default);
             Assert.Equal(tombstoneVersion, (await cluster.Observer.ExistsAsync(Path))!.Value.Version);
-            await deletion.DeleteAsync([(Path, tombstoneVersion)], default);
+            await deleter.DeleteAsync([(Path, tombstoneVersion)], default);
 
             Assert.Equal(1000, (await sweeping.Counters.GetAsync("c", default))?.Value);
         });

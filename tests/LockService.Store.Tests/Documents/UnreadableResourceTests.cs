@@ -36,7 +36,7 @@ public sealed class UnreadableResourceTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await using var instance = new CoordinationInstance(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
             string path = await StoreAsync(cluster, instance, kind, data);
 
             UnreadableResource listed = Assert.Single(await ListUnreadableAsync(instance, kind));
@@ -55,10 +55,10 @@ public sealed class UnreadableResourceTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await using var instance = new CoordinationInstance(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
             string path = await StoreAsync(cluster, instance, "once-values", "garbage");
 
-            await instance.Get<Sweeps>().RunAsync(default);
+            await instance.Get<SweepRunner>().RunAsync(default);
             await instance.Once.RemoveAsync("bad", s_force, default);
 
             Assert.Single(log.GetSnapshot(), line => line.Message.Contains(path, StringComparison.Ordinal));
@@ -68,9 +68,9 @@ public sealed class UnreadableResourceTests
     /// <summary>
     /// Creates a resource named "bad" of the given kind, overwrites its data, and returns the path of the overwritten znode.
     /// </summary>
-    private static async Task<string> StoreAsync(VirtualCluster cluster, Coordination instance, string kind, string data)
+    private static async Task<string> StoreAsync(VirtualCluster cluster, CoordinationInstance instance, string kind, string data)
     {
-        await instance.Get<SessionManager>().ConnectedAsync(default);
+        await instance.Get<SessionManager>().WaitForClientAsync(default);
         string path = $"/lockservice/{kind}/bad";
         if (kind == "queues")
         {
@@ -78,7 +78,7 @@ public sealed class UnreadableResourceTests
             path = (await new QueueNodes(cluster.Observer, "bad").TreeAsync())!.Value.Tail;
         }
 
-        await NodeTree.EnsureAsync(cluster.Observer, path, default, default);
+        await ZnodeCreator.EnsureAsync(cluster.Observer, path, default, default);
         await cluster.Observer.SetDataAsync(path, Encoding.ASCII.GetBytes(data), -1);
         if (kind == "locks")
         {
@@ -88,7 +88,7 @@ public sealed class UnreadableResourceTests
         return path;
     }
 
-    private static async Task<IReadOnlyList<UnreadableResource>> ListUnreadableAsync(Coordination instance, string kind) =>
+    private static async Task<IReadOnlyList<UnreadableResource>> ListUnreadableAsync(CoordinationInstance instance, string kind) =>
         kind switch
         {
             "counters" => (await instance.Counters.ListAsync("", "", 10, default)).Unreadable,
@@ -100,7 +100,7 @@ public sealed class UnreadableResourceTests
             _ => (await instance.Queues.ListAsync("", "", 10, default)).Unreadable,
         };
 
-    private static Task RemoveAsync(Coordination instance, string kind) =>
+    private static Task RemoveAsync(CoordinationInstance instance, string kind) =>
         kind switch
         {
             "counters" => instance.Counters.RemoveAsync("bad", StateCondition.None, null, default),

@@ -15,7 +15,7 @@ public sealed class FeedRegistryTests
         Scenario.RunAsync(async cluster =>
         {
             const int allowed = 1_100;
-            Coordination instance = cluster.Start(options => options with { MaxWaiters = allowed });
+            CoordinationInstance instance = cluster.Start(options => options with { MaxWaiters = allowed });
             TimeSpan wait = TimeSpan.FromMinutes(1);
 
             foreach (

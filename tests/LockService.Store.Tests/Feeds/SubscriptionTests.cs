@@ -28,7 +28,7 @@ public sealed class SubscriptionTests
     public Task Election_stream_ends_with_the_value_that_the_leader_proclaimed_last() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(cluster);
+            (CoordinationInstance far, CoordinationInstance near) = Start(cluster);
             var campaign = new CampaignOptions
             {
                 Candidate = "ann",
@@ -56,7 +56,7 @@ public sealed class SubscriptionTests
     public Task Group_stream_reports_a_join_in_the_snapshot_or_as_an_event_but_not_both() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(cluster);
+            (CoordinationInstance far, CoordinationInstance near) = Start(cluster);
 
             await AtEveryOffsetAsync(
                 cluster,
@@ -75,7 +75,7 @@ public sealed class SubscriptionTests
     public Task Configuration_stream_does_not_keep_a_key_that_was_set_and_removed() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(cluster);
+            (CoordinationInstance far, CoordinationInstance near) = Start(cluster);
 
             await AtEveryOffsetAsync(
                 cluster,
@@ -99,7 +99,7 @@ public sealed class SubscriptionTests
     public Task Stream_of_a_lease_ends_even_if_the_feed_never_read_the_lease() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination far, Coordination near) = Start(cluster);
+            (CoordinationInstance far, CoordinationInstance near) = Start(cluster);
             using Subscription<LeaseEvent> earlier = await far.Locks.ListenAsync("l", null, default);
             int streams = 0;
             for (int heldMs = 0; heldMs < 6 * LatencyMs; heldMs += LatencyMs / 4)
@@ -125,7 +125,7 @@ public sealed class SubscriptionTests
             Assert.NotEqual(0, streams);
         });
 
-    private static (Coordination Far, Coordination Near) Start(VirtualCluster cluster) =>
+    private static (CoordinationInstance Far, CoordinationInstance Near) Start(VirtualCluster cluster) =>
         (cluster.StartDistant(1, LatencyMs)[0], cluster.Start());
 
     private static async Task AtEveryOffsetAsync<TEvent>(

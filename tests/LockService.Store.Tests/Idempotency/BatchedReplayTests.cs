@@ -23,7 +23,7 @@ public sealed class BatchedReplayTests
     public Task Retry_of_an_applied_enqueue_does_not_take_the_capacity_of_a_new_enqueue() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 2);
             await instances[0].Queues.SetAsync("q", new QueueSettings { MaxLength = 3 }, StateCondition.None, null, default);
             await instances[0].Queues.EnqueueAsync("q", s_message, Key("applied"), default);
             await instances[1].Counters.IncrementAsync("c", new IncrementOptions { Key = Key("warm-up") }, default);
@@ -49,7 +49,7 @@ public sealed class BatchedReplayTests
         Scenario.RunAsync(async cluster =>
         {
             const int retries = 150;
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 4);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 4);
             await instances[1].Counters.IncrementAsync("c", new IncrementOptions { Key = Key("warm-up") }, default);
             await Task.WhenAll(Enumerable.Range(0, messages).Select(_ => instances[0].Queues.EnqueueAsync("q", s_message, null, default)));
             await Task.WhenAll(Enumerable.Range(0, retries).Select(i => CallAsync(instances[0], Key($"key-{i}"))));
@@ -65,7 +65,7 @@ public sealed class BatchedReplayTests
             Assert.All(keys, key => Assert.True(key.Replayed));
             Assert.False(fresh.Replayed);
 
-            Task CallAsync(Coordination instance, KeyedRequest key) =>
+            Task CallAsync(CoordinationInstance instance, KeyedRequest key) =>
                 call switch
                 {
                     "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default),

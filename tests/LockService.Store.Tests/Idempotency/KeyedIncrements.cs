@@ -9,6 +9,6 @@ internal static class KeyedIncrements
 {
     internal static KeyedRequest Key(string key) => new("test", key, new byte[32]);
 
-    internal static async Task<long> IncrementAsync(Coordination instance, string key) =>
+    internal static async Task<long> IncrementAsync(CoordinationInstance instance, string key) =>
         (await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default)).Value;
 }

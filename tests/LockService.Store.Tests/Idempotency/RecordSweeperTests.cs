@@ -34,7 +34,7 @@ public sealed class RecordSweeperTests
     public Task Record_is_kept_for_two_minutes_and_deleted_at_most_5s_later() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await IncrementAsync(instance, "k");
 
             await cluster.PassAsync(s_retention - s_moment);
@@ -49,7 +49,7 @@ public sealed class RecordSweeperTests
     public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
             LeaseGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
             KeyedRequest key = Key("k");
@@ -72,7 +72,7 @@ public sealed class RecordSweeperTests
     public Task Age_of_each_record_survives_restarts(int restarts) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             TimeSpan gap = TimeSpan.FromSeconds(30);
             await IncrementAsync(instance, "old");
             TimeSpan oldExpiresAt = cluster.Now + s_retention;
@@ -100,13 +100,13 @@ public sealed class RecordSweeperTests
     public Task Time_in_which_no_instance_runs_does_not_age_a_record() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination first = cluster.Start();
+            CoordinationInstance first = cluster.Start();
             await IncrementAsync(first, "k");
             await cluster.PassAsync(s_retention / 2);
             await first.DisposeAsync();
             await cluster.PassAsync(10 * s_retention);
 
-            Coordination second = cluster.Start();
+            CoordinationInstance second = cluster.Start();
             await cluster.PassAsync((s_retention / 2) - s_moment);
 
             Assert.Equal(1, await IncrementAsync(second, "k"));
@@ -117,7 +117,12 @@ public sealed class RecordSweeperTests
         Scenario.RunAsync(async cluster =>
         {
             TimeSpan retention = TimeSpan.FromHours(24);
-            await using Coordination instance = cluster.StartWithoutSweeps(options => options with { IdempotencyRetention = retention });
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(options =>
+                options with
+                {
+                    IdempotencyRetention = retention,
+                }
+            );
             var clock = new FakeTimeProvider();
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             HashSet<int> sizes = [];
@@ -138,7 +143,7 @@ public sealed class RecordSweeperTests
     public Task Wall_clock_jumps_delete_nothing() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             var clock = new FaultyClock(cluster.Clock);
             await using RecordSweeper sweeper = NewSweeper(instance, clock);
             await IncrementAsync(instance, "k");
@@ -157,7 +162,7 @@ public sealed class RecordSweeperTests
     public Task Former_sweeper_does_not_delete_a_new_record_that_reuses_an_expired_key() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             await using RecordSweeper former = NewSweeper(instance, cluster.Clock);
             await using RecordSweeper current = NewSweeper(instance, cluster.Clock);
             await IncrementAsync(instance, "k");
@@ -177,8 +182,8 @@ public sealed class RecordSweeperTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork slow = cluster.NewNetwork();
-            await using Coordination distant = cluster.StartWithoutSweeps(network: slow);
-            await using Coordination near = cluster.StartWithoutSweeps();
+            await using CoordinationInstance distant = cluster.StartWithoutSweeps(network: slow);
+            await using CoordinationInstance near = cluster.StartWithoutSweeps();
             await using RecordSweeper former = NewSweeper(distant, cluster.Clock);
             await using RecordSweeper current = NewSweeper(near, cluster.Clock);
             await IncrementAsync(distant, "k");
@@ -207,7 +212,7 @@ public sealed class RecordSweeperTests
     public Task Published_totals_match_small_and_large_records_and_return_to_zero() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             var value = new NewConfig(new byte[300_000], "application/octet-stream", "me", null);
             await instance.Configuration.PutAsync("k", value, StateCondition.None, null);
             TransactionOperation[] read =
@@ -234,7 +239,7 @@ public sealed class RecordSweeperTests
     public Task Record_that_is_deleted_directly_in_ZooKeeper_leaves_the_totals_and_the_others_still_expire() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await IncrementAsync(instance, "deleted");
             await IncrementAsync(instance, "kept");
             await cluster.PassAsync(s_maxLateness);
@@ -250,9 +255,9 @@ public sealed class RecordSweeperTests
             Assert.Equal((0, 0), await TotalsAsync(cluster));
         });
 
-    private static RecordSweeper NewSweeper(Coordination instance, TimeProvider clock) =>
+    private static RecordSweeper NewSweeper(CoordinationInstance instance, TimeProvider clock) =>
         new(
-            instance.Get<StoreReader>(),
+            instance.Get<StoreClient>(),
             instance.Get<CommitPipelines>(),
             instance.Get<CoordinationOptions>(),
             clock,

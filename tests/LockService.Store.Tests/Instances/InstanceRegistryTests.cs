@@ -40,7 +40,7 @@ public sealed class InstanceRegistryTests
         {
             (Member elected, Member other) = await StartAsync(cluster);
             Member impaired = isElected ? elected : other;
-            Coordination instance = impaired.Instance;
+            CoordinationInstance instance = impaired.Instance;
             await instance.Locks.AcquireAsync("x", s_lease, default);
             await instance.Once.GetAsync("x", s_lease, default);
             await instance.Semaphores.SetAsync("x", 1, StateCondition.None, null, default);
@@ -175,13 +175,13 @@ public sealed class InstanceRegistryTests
         {
             (Member impaired, Member healthy) = await StartAsync(cluster);
             InstanceLiveness liveness = impaired.Instance.Get<InstanceLiveness>();
-            string first = await liveness.GetOwnIdAsync(Deadline.After(s_second, cluster.Clock));
+            string first = await liveness.GetOrCreateOwnIdAsync(Deadline.After(s_second, cluster.Clock));
 
             // The instance turns unready and replaces the znode while its DeletionWatcher is still reading what was deleted.
             impaired.Network.Latency = 1.5 * s_second;
             await cluster.Observer.DeleteAsync($"/lockservice/sessions/{first}");
             await ImpairAsync(cluster, impaired, Unready, 9 * s_second);
-            string second = await liveness.GetOwnIdAsync(Deadline.After(5 * s_second, cluster.Clock));
+            string second = await liveness.GetOrCreateOwnIdAsync(Deadline.After(5 * s_second, cluster.Clock));
             Assert.NotEqual(first, second);
             impaired.Network.Latency = healthy.Network.Latency;
             await cluster.PassAsync(20 * s_second);
@@ -198,7 +198,7 @@ public sealed class InstanceRegistryTests
         Member Start()
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             instance.Get<SessionManager>().StartProbing();
             return new Member(instance, network);
         }
@@ -260,7 +260,7 @@ public sealed class InstanceRegistryTests
         return [.. paths.Where((_, i) => exists[i])];
     }
 
-    private sealed record Member(Coordination Instance, VirtualNetwork Network)
+    private sealed record Member(CoordinationInstance Instance, VirtualNetwork Network)
     {
         internal bool IsElected => Instance.Get<InstanceRegistry>().IsElected;
     }

@@ -19,13 +19,13 @@ public sealed class SharedClockTests
     public Task Clock_continues_from_the_stored_value_and_never_runs_faster_than_real_time() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination one = cluster.StartWithoutSweeps();
+            await using CoordinationInstance one = cluster.StartWithoutSweeps();
             SharedClock time = one.Get<SharedClock>();
-            await one.Get<SessionManager>().ConnectedAsync(default);
+            await one.Get<SessionManager>().WaitForClientAsync(default);
             await cluster.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
             TimeSpan begin = cluster.Now;
             time.Start(() => true);
-            await time.KnownAsync(default);
+            await time.EnsureSynchronizedAsync(default);
             long known = time.Now;
 
             await cluster.PassAsync(TimeSpan.FromMinutes(1));
@@ -42,14 +42,14 @@ public sealed class SharedClockTests
     public Task Instance_that_starts_while_no_instance_is_elected_to_write_the_time_agrees_with_the_running_clock() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination one = cluster.StartWithoutSweeps();
-            await using Coordination late = cluster.StartWithoutSweeps();
+            await using CoordinationInstance one = cluster.StartWithoutSweeps();
+            await using CoordinationInstance late = cluster.StartWithoutSweeps();
             one.Get<SharedClock>().Start(() => false);
-            await one.Get<SharedClock>().KnownAsync(default);
+            await one.Get<SharedClock>().EnsureSynchronizedAsync(default);
             await cluster.PassAsync(TimeSpan.FromMinutes(1));
 
             late.Get<SharedClock>().Start(() => true);
-            await late.Get<SharedClock>().KnownAsync(default);
+            await late.Get<SharedClock>().EnsureSynchronizedAsync(default);
             await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             Assert.InRange(one.Get<SharedClock>().Now, 60_000, cluster.Now.TotalMilliseconds);
@@ -64,15 +64,15 @@ public sealed class SharedClockTests
     public Task Newly_synchronized_instance_records_no_start_time_that_is_behind_the_running_clock() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination running = cluster.StartWithoutSweeps();
+            await using CoordinationInstance running = cluster.StartWithoutSweeps();
             running.Get<SharedClock>().Start(() => true);
-            await running.Get<SharedClock>().KnownAsync(default);
+            await running.Get<SharedClock>().EnsureSynchronizedAsync(default);
             VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(10);
-            await using Coordination late = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance late = cluster.StartWithoutSweeps(network: network);
 
             late.Get<SharedClock>().Start(() => false);
-            await late.Get<SharedClock>().KnownAsync(default);
+            await late.Get<SharedClock>().EnsureSynchronizedAsync(default);
 
             Assert.InRange(late.Get<SharedClock>().Latest - running.Get<SharedClock>().Now, 0, 100);
         });
@@ -82,15 +82,15 @@ public sealed class SharedClockTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination away = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance away = cluster.StartWithoutSweeps(network: network);
             away.Get<SharedClock>().Start(() => true);
-            await away.Get<SharedClock>().KnownAsync(default);
+            await away.Get<SharedClock>().EnsureSynchronizedAsync(default);
             network.Refuse(TimeSpan.FromSeconds(20));
             network.Cut();
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             other.Get<SharedClock>().Start(() => false);
-            await other.Get<SharedClock>().KnownAsync(default);
+            await other.Get<SharedClock>().EnsureSynchronizedAsync(default);
             long known = other.Get<SharedClock>().Now;
 
             await cluster.PassAsync(TimeSpan.FromSeconds(20));
@@ -107,12 +107,12 @@ public sealed class SharedClockTests
         Scenario.RunAsync(async cluster =>
         {
             SharedClock running = cluster.Start().Get<SharedClock>();
-            await running.KnownAsync(default);
+            await running.EnsureSynchronizedAsync(default);
             await cluster.PassAsync(TimeSpan.FromMilliseconds(7_500 + sinceTickMs));
 
             TimeSpan started = cluster.Now;
             SharedClock newcomer = cluster.Start().Get<SharedClock>();
-            await newcomer.KnownAsync(default);
+            await newcomer.EnsureSynchronizedAsync(default);
 
             Assert.InRange(running.Now - newcomer.Now, -ToleranceMs, ToleranceMs);
             Assert.InRange(cluster.Now - started, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
@@ -123,15 +123,15 @@ public sealed class SharedClockTests
         Scenario.RunAsync(async cluster =>
         {
             SharedClock running = cluster.Start().Get<SharedClock>();
-            await running.KnownAsync(default);
+            await running.EnsureSynchronizedAsync(default);
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination newcomer = cluster.StartWithoutSweeps(network: network);
-            await newcomer.Get<SessionManager>().ConnectedAsync(default);
+            await using CoordinationInstance newcomer = cluster.StartWithoutSweeps(network: network);
+            await newcomer.Get<SessionManager>().WaitForClientAsync(default);
             await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             network.StallAtNext(RequestKind.SetData, TimeSpan.FromMilliseconds(600));
             newcomer.Get<SharedClock>().Start(() => false);
-            await newcomer.Get<SharedClock>().KnownAsync(default);
+            await newcomer.Get<SharedClock>().EnsureSynchronizedAsync(default);
 
             Assert.False(network.IsFaultWaiting);
             Assert.InRange(running.Now - newcomer.Get<SharedClock>().Now, -ToleranceMs, ToleranceMs);
@@ -144,7 +144,7 @@ public sealed class SharedClockTests
             VirtualNetwork network = cluster.NewNetwork();
             SharedClock partitioned = cluster.Start(network: network).Get<SharedClock>();
             SharedClock connected = cluster.Start().Get<SharedClock>();
-            await Task.WhenAll(partitioned.KnownAsync(default), connected.KnownAsync(default));
+            await Task.WhenAll(partitioned.EnsureSynchronizedAsync(default), connected.EnsureSynchronizedAsync(default));
 
             network.Stall(TimeSpan.FromSeconds(5));
             await cluster.PassAsync(TimeSpan.FromSeconds(4));
@@ -159,7 +159,7 @@ public sealed class SharedClockTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             SharedClock[] clocks = [cluster.Start(network: network).Get<SharedClock>(), cluster.Start(network: network).Get<SharedClock>()];
-            await Task.WhenAll(clocks.Select(clock => clock.KnownAsync(default)));
+            await Task.WhenAll(clocks.Select(clock => clock.EnsureSynchronizedAsync(default)));
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             network.Stall(TimeSpan.FromSeconds(2.5));
@@ -174,7 +174,7 @@ public sealed class SharedClockTests
         Scenario.RunAsync(async cluster =>
         {
             SharedClock near = cluster.Start().Get<SharedClock>();
-            await near.KnownAsync(default);
+            await near.EnsureSynchronizedAsync(default);
             VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(150);
             SharedClock distant = cluster.Start(network: network).Get<SharedClock>();

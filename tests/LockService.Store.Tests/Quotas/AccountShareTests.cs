@@ -57,7 +57,7 @@ public sealed class AccountShareTests
     public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_store(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [Start(cluster), Start(cluster)];
+            CoordinationInstance[] instances = [Start(cluster), Start(cluster)];
 
             QuotaExceededException rejection = await FillAsync(Greedy, i => StoreAsync(cluster, instances[i % 2], kind, i));
 
@@ -66,7 +66,7 @@ public sealed class AccountShareTests
             Assert.InRange(rejection.Used, rejection.Limit * 0.9, rejection.Limit * 1.25);
             for (int i = 0; i < 10; i++)
             {
-                Coordination instance = instances[i % 2];
+                CoordinationInstance instance = instances[i % 2];
                 await AsAsync(Modest, () => instance.Counters.IncrementAsync($"modest{i}", new IncrementOptions(), default));
                 await AsAsync(Modest, () => instance.Queues.EnqueueAsync("modest", [new NewMessage(s_body)], null, default));
                 await AsAsync(Modest, () => AcquireAsync(instance, $"modest{i}", s_lock));
@@ -77,7 +77,7 @@ public sealed class AccountShareTests
     public Task Instance_that_starts_later_also_rejects_an_account_that_has_used_up_its_share() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination first = Start(cluster);
+            CoordinationInstance first = Start(cluster);
             await FillAsync(Greedy, i => StoreAsync(cluster, first, "messages", i));
 
             Assert.NotNull(await TryAsync(Greedy, () => StoreAsync(cluster, Start(cluster), "messages", 0)));
@@ -87,7 +87,7 @@ public sealed class AccountShareTests
     public Task Account_at_its_share_can_use_and_delete_its_data_and_then_store_again() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             StoreAccount.Current = Greedy;
             LeaseGrant lease = await AcquireAsync(instance, "held", s_largeLock);
             await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
@@ -110,7 +110,7 @@ public sealed class AccountShareTests
     public Task Locks_that_were_released_do_not_use_up_the_share() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster, megabytes: 1);
+            CoordinationInstance instance = Start(cluster, megabytes: 1);
             StoreAccount.Current = Greedy;
 
             // The share is about 100 names and 100 kB.
@@ -126,7 +126,7 @@ public sealed class AccountShareTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = Start(cluster, network);
+            CoordinationInstance instance = Start(cluster, network);
             AcquireOptions shared = s_largeLock with { Mode = LockMode.Shared };
             LeaseGrant held = await AsAsync(Greedy, () => AcquireAsync(instance, "shared", shared));
             await FillAsync(Greedy, i => StoreAsync(cluster, instance, "lock metadata", i));
@@ -155,7 +155,7 @@ public sealed class AccountShareTests
     public Task Dequeue_over_its_quota_does_not_fail_other_dequeues_in_the_same_batch() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             // The greedy account's dequeue must be rejected. Ordinary data cannot achieve that, because part of the quota is a reserve that
             // ordinary writes may not use but dequeues may. Leases may use that reserve too, so fill it with those.
             await FillAsync(Greedy, i => StoreAsync(cluster, instance, "locks", i));
@@ -178,7 +178,7 @@ public sealed class AccountShareTests
     public Task Waiter_is_granted_the_lock_after_its_account_has_reached_its_share() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             LeaseGrant held = await AsAsync(Modest, () => AcquireAsync(instance, "wanted", s_lock));
             Task<LeaseGrant> waiter = AsAsync(Greedy, () =>
                 AcquireAsync(instance, "wanted", s_largeLock with { Wait = TimeSpan.FromMinutes(5) })
@@ -195,7 +195,7 @@ public sealed class AccountShareTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = Start(cluster, network);
+            CoordinationInstance instance = Start(cluster, network);
             await AsAsync(Greedy, () => instance.Groups.JoinAsync("g", new JoinOptions { Member = "first", Ttl = s_day }, default));
             network.Latency = TimeSpan.FromMilliseconds(10);
             int cancelled = 0;
@@ -235,7 +235,7 @@ public sealed class AccountShareTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = Start(cluster, network);
+            CoordinationInstance instance = Start(cluster, network);
             string[] accounts = [Modest, Greedy, Modest];
             MemberLease?[] members = await Task.WhenAll(
                 accounts.Select((_, i) => instance.Groups.JoinAsync("g", new JoinOptions { Member = $"m{i}", Ttl = s_day }, default))
@@ -257,13 +257,13 @@ public sealed class AccountShareTests
             Assert.Equal([false, true, false], rejections.Select(rejection => rejection is not null));
         });
 
-    private static Coordination Start(VirtualCluster cluster, VirtualNetwork? network = null, int megabytes = 8) =>
+    private static CoordinationInstance Start(VirtualCluster cluster, VirtualNetwork? network = null, int megabytes = 8) =>
         cluster.Start(options => options with { ZooKeeperMegabytes = megabytes }, network);
 
-    private static async Task<LeaseGrant> AcquireAsync(Coordination instance, string name, AcquireOptions options) =>
+    private static async Task<LeaseGrant> AcquireAsync(CoordinationInstance instance, string name, AcquireOptions options) =>
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, options, default)).Grant;
 
-    private static Task<ConfigState?> PutAsync(Coordination instance, string key, byte[] value) =>
+    private static Task<ConfigState?> PutAsync(CoordinationInstance instance, string key, byte[] value) =>
         instance.Configuration.PutAsync(key, new NewConfig(value, "application/json", "me", null), StateCondition.None, null);
 
     /// <summary>
@@ -282,7 +282,7 @@ public sealed class AccountShareTests
         _ = request.ContinueWith(static done => done.Exception, TaskScheduler.Default);
     }
 
-    private static async Task StoreAsync(VirtualCluster cluster, Coordination instance, string kind, int i)
+    private static async Task StoreAsync(VirtualCluster cluster, CoordinationInstance instance, string kind, int i)
     {
         string name = $"n{i}";
         TimeSpan wait = TimeSpan.FromMinutes(5);

@@ -26,7 +26,7 @@ public sealed class BacklogGrowthTests
     public Task Nacked_backlog_stops_neither_locks_nor_other_queues_and_can_be_drained(string? account, bool nacksAtOnce) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = account is null ? 4 : 8 });
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = account is null ? 4 : 8 });
             QueueRecipe queues = instance.Queues;
             StoreAccount.Current = account;
             await EnqueueAsync(queues, "other", 1);
@@ -55,7 +55,7 @@ public sealed class BacklogGrowthTests
     public Task Deliveries_of_many_small_queues_do_not_stop_locks() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 2 });
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = 2 });
             await FillAsync(null, i => EnqueueAsync(instance.Queues, $"q{i}", 10));
 
             await FillAsync(null, i => DequeueAsync(instance.Queues, $"q{i}", 10), maxRequests: 30);

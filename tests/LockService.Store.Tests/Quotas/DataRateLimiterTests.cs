@@ -30,7 +30,7 @@ public sealed class DataRateLimiterTests
     public Task Burst_is_rejected_and_succeeds_after_the_retry_delay() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             await EnqueueAsync(instance, Json(1));
             int accepted = 0;
 
@@ -56,7 +56,7 @@ public sealed class DataRateLimiterTests
     public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_write(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             var elected = (CampaignResult.Elected)await instance.Elections.CampaignAsync("e", new() { Candidate = "me" }, default);
             for (int i = 0; i < ConfigKey.MaxVersions; i++)
             {
@@ -77,7 +77,7 @@ public sealed class DataRateLimiterTests
     public Task Renewals_are_never_rate_limited_and_only_briefly_delay_the_large_writes_of_their_own_account() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             StoreAccount.Current = Greedy;
             AcquireOptions options = s_lock with { Metadata = new Dictionary<string, string> { ["m"] = new('x', 4_000) } };
             LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
@@ -100,8 +100,8 @@ public sealed class DataRateLimiterTests
         Scenario.RunAsync(async cluster =>
         {
             // With twelve instances, each has a burst of 427 KiB, which is less than the largest value.
-            Coordination[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(cluster))];
-            Coordination instance = instances[0];
+            CoordinationInstance[] instances = [.. Enumerable.Range(0, 12).Select(_ => Start(cluster))];
+            CoordinationInstance instance = instances[0];
 
             // Create the directories first. A write that fails for lack of one has already counted against the rate.
             Assert.NotNull(await PutAsync(instance, Json(1)));
@@ -118,7 +118,7 @@ public sealed class DataRateLimiterTests
     public Task Small_enqueues_succeed_although_they_share_a_write_with_a_rejected_one() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             await FillAsync(null, _ => EnqueueAsync(instance, s_large));
             byte[][] bodies = [Json(1), Json(1), s_large, Json(1)];
 
@@ -133,7 +133,7 @@ public sealed class DataRateLimiterTests
     public Task Write_that_is_retried_for_a_missing_directory_counts_once() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             var value = new NewConfig(s_large, "application/octet-stream", "me", null);
             int[] accepted = new int[2];
             for (int round = 0; round < 2; round++)
@@ -149,18 +149,19 @@ public sealed class DataRateLimiterTests
             Assert.Equal(accepted[1], accepted[0]);
         });
 
-    private static Coordination Start(VirtualCluster cluster) => cluster.Start(options => options with { DataMegabytesPerSecond = 1 });
+    private static CoordinationInstance Start(VirtualCluster cluster) =>
+        cluster.Start(options => options with { DataMegabytesPerSecond = 1 });
 
-    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance, byte[] body) =>
+    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(CoordinationInstance instance, byte[] body) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(body)], null, default);
 
-    private static Task<ConfigState?> PutAsync(Coordination instance, byte[] value) =>
+    private static Task<ConfigState?> PutAsync(CoordinationInstance instance, byte[] value) =>
         instance.Configuration.PutAsync("k", new NewConfig(value, "application/octet-stream", "me", null), StateCondition.None, null);
 
     /// <summary>
     /// Makes one write of the given kind. Each kind deletes at least as many znodes as it creates, and must be rate-limited nevertheless.
     /// </summary>
-    private static async Task WriteAsync(Coordination instance, string kind, string leadership)
+    private static async Task WriteAsync(CoordinationInstance instance, string kind, string leadership)
     {
         var enqueue = new TransactionOperation.Enqueue("q", [new NewMessage(s_large)]);
         switch (kind)

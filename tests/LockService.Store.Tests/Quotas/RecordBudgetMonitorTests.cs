@@ -24,7 +24,7 @@ public sealed class RecordBudgetMonitorTests
         Scenario.RunAsync(async cluster =>
         {
             var log = new FakeLogCollector();
-            await using var instance = new Coordination(
+            await using var instance = new CoordinationInstance(
                 cluster.Options() with
                 {
                     ZooKeeperMegabytes = 4,
@@ -48,7 +48,7 @@ public sealed class RecordBudgetMonitorTests
     public Task Gauge_follows_the_largest_principal_until_it_has_been_idle_for_a_minute() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 4 });
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = 4 });
             RecordBudgetMonitor monitor = instance.Get<StoreQuotas>().RecordBudget;
             QuotaExceededException share = await FillAsync(Greedy, _ => IncrementAsync(instance));
 
@@ -60,6 +60,6 @@ public sealed class RecordBudgetMonitorTests
             Assert.InRange(monitor.LargestPrincipalBytes, 0, share.Limit * 0.1);
         });
 
-    private Task<IncrementResult> IncrementAsync(Coordination instance) =>
+    private Task<IncrementResult> IncrementAsync(CoordinationInstance instance) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions { Key = TestKeys.Request($"{++_keys}") }, default);
 }

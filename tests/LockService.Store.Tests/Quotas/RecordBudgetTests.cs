@@ -29,7 +29,7 @@ public sealed class RecordBudgetTests
     public Task Exhausted_budget_leaves_the_whole_data_capacity_to_requests_without_a_key(bool hasLargeOutcomes) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             await instance.Configuration.PutAsync(
                 "k",
                 new NewConfig(Json(20_000), "application/json", "me", null),
@@ -61,7 +61,7 @@ public sealed class RecordBudgetTests
     public Task Full_store_does_not_reject_requests_with_a_key() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = Start(cluster);
+            CoordinationInstance instance = Start(cluster);
             await IncrementAsync(instance, -1);
             await FillAsync(null, _ => EnqueueAsync(instance));
 
@@ -75,8 +75,8 @@ public sealed class RecordBudgetTests
     public Task Account_at_its_share_blocks_neither_other_accounts_nor_its_own_other_work() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [Start(cluster), Start(cluster)];
-            Coordination instance = instances[0];
+            CoordinationInstance[] instances = [Start(cluster), Start(cluster)];
+            CoordinationInstance instance = instances[0];
             StoreAccount.Current = Greedy;
 
             QuotaExceededException rejection = await FillAsync(Greedy, i => IncrementAsync(instances[i % 2], i));
@@ -110,7 +110,7 @@ public sealed class RecordBudgetTests
             const int ServerOverheadMegabytes = 24;
             int megabytes = ServerOverheadMegabytes + (int)Math.Ceiling((512.0 - ServerOverheadMegabytes) / divisor);
             int perSecond = (int)Math.Ceiling(550.0 / divisor);
-            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = megabytes });
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = megabytes });
             StoreAccount.Current = Greedy;
 
             for (int second = 0; second < 240; second++)
@@ -130,13 +130,13 @@ public sealed class RecordBudgetTests
             Assert.Equal(240 * perSecond, (await instance.Counters.GetAsync("c", default))!.Value);
         });
 
-    private static Coordination Start(VirtualCluster cluster) => cluster.Start(options => options with { ZooKeeperMegabytes = 8 });
+    private static CoordinationInstance Start(VirtualCluster cluster) => cluster.Start(options => options with { ZooKeeperMegabytes = 8 });
 
     private static KeyedRequest Key(int number) => new("test", $"{number}", new byte[32]);
 
-    private static Task<IncrementResult> IncrementAsync(Coordination instance, int key) =>
+    private static Task<IncrementResult> IncrementAsync(CoordinationInstance instance, int key) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key) }, default);
 
-    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(Coordination instance) =>
+    private static Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(CoordinationInstance instance) =>
         instance.Queues.EnqueueAsync("q", [new NewMessage(Json(10_000))], null, default);
 }

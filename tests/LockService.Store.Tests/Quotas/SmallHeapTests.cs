@@ -33,7 +33,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     {
         await using ZooKeeperServer server = await StartAsync();
         await using TestInstances instances = TestInstances.On(server);
-        Coordination instance = instances.Start(change: options =>
+        CoordinationInstance instance = instances.Start(change: options =>
             options with
             {
                 ZooKeeperMegabytes = HeapMegabytes,

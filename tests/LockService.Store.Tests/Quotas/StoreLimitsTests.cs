@@ -22,7 +22,7 @@ public sealed class StoreLimitsTests
     ) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [Start(), Start()];
+            CoordinationInstance[] instances = [Start(), Start()];
             var lease = new AcquireOptions
             {
                 Owner = "me",
@@ -43,7 +43,7 @@ public sealed class StoreLimitsTests
 
             Assert.InRange(stored, full.Limit / 10, full.Limit);
 
-            Coordination Start() =>
+            CoordinationInstance Start() =>
                 cluster.Start(options =>
                     options with
                     {

@@ -41,7 +41,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Full_store_still_renews_releases_increments_and_delivers()
     {
-        Coordination instance = Start();
+        CoordinationInstance instance = Start();
         LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
         Task<AcquireResult> waiter = instance.Locks.AcquireAsync("held", s_try with { Wait = TimeSpan.FromMinutes(5) }, default);
         await _instances.WaitForHoldersAndWaitersAsync("held", 2);
@@ -75,7 +75,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Full_store_still_grants_new_locks()
     {
-        Coordination instance = Start();
+        CoordinationInstance instance = Start();
         await FillAsync(instance);
         // The store has no capacity for another 10 KB message, but small writes still fit. Use up the rest with counters.
         int counters = 0;
@@ -99,7 +99,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Full_store_rejects_new_data_in_a_transaction_that_also_releases_a_lock()
     {
-        Coordination instance = Start();
+        CoordinationInstance instance = Start();
         LeaseGrant lease = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
         await FillAsync(instance);
         var release = new TransactionOperation.Release(lease.LeaseId);
@@ -114,7 +114,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Deleting_a_queue_frees_capacity()
     {
-        Coordination instance = Start();
+        CoordinationInstance instance = Start();
         await FillAsync(instance);
         await AssertRejectedAsync(() => instance.Queues.EnqueueAsync("new", s_message, null, default));
 
@@ -128,7 +128,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Limit_holds_across_instances()
     {
-        Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => Start())];
+        CoordinationInstance[] instances = [.. Enumerable.Range(0, 3).Select(_ => Start())];
 
         QuotaExceededException[] rejections = await Task.WhenAll(instances.Select(FillAsync));
 
@@ -139,7 +139,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     [Fact]
     public async Task Concurrent_creations_do_not_exceed_the_limit_on_names()
     {
-        Coordination instance = _instances.Start(change: options => options with { ZooKeeperMegabytes = 2 });
+        CoordinationInstance instance = _instances.Start(change: options => options with { ZooKeeperMegabytes = 2 });
 
         await instance.Counters.IncrementAsync("c0", new IncrementOptions(), default);
 
@@ -157,7 +157,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
     public Task Refilled_rate_limits_are_deleted_early_when_capacity_is_short() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { ZooKeeperMegabytes = 1 });
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = 1 });
             var quick = new TakeOptions
             {
                 Limit = 10,
@@ -173,10 +173,10 @@ public sealed class StoreQuotasTests : IAsyncLifetime
             }
         });
 
-    private Coordination Start() => _instances.Start(change: options => options with { ZooKeeperMegabytes = 1 });
+    private CoordinationInstance Start() => _instances.Start(change: options => options with { ZooKeeperMegabytes = 1 });
 
     /// <summary>Enqueues messages until one is rejected.</summary>
-    private static async Task<QuotaExceededException> FillAsync(Coordination instance)
+    private static async Task<QuotaExceededException> FillAsync(CoordinationInstance instance)
     {
         while (true)
         {

@@ -31,7 +31,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
 
     private readonly ZooKeeperProxy _proxy = zooKeeper.NewProxy();
     private TestInstance _writer = null!;
-    private Coordination _reader = null!;
+    private CoordinationInstance _reader = null!;
 
     public async ValueTask InitializeAsync()
     {
@@ -41,7 +41,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
             ZooKeeper = ConnectString.Parse(_proxy.ConnectString + _writer.Chroot),
             MaxSmallDirectory = MaxSmall,
         };
-        _reader = new Coordination(options, TimeProvider.System, NullLoggerFactory.Instance, runsBackgroundTasks: false);
+        _reader = new CoordinationInstance(options, TimeProvider.System, NullLoggerFactory.Instance, runsBackgroundTasks: false);
     }
 
     public async ValueTask DisposeAsync()
@@ -129,7 +129,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
     {
         await HoldAsync("a", "b", "c", "d");
 
-        IReadOnlyList<string> names = await _reader.Get<StoreReader>().GetNamesAsync("/lockservice/locks", default);
+        IReadOnlyList<string> names = await _reader.Get<StoreClient>().GetNamesAsync("/lockservice/locks", default);
 
         Assert.Equal(["a", "b", "c", "d"], names.Order());
         int separate = _proxy.Requests.Last(request => request.Kind == RequestKind.MultiRead).Connection;
@@ -163,7 +163,7 @@ public sealed class DirectoryIndexTests(ZooKeeperFixture zooKeeper) : IClassFixt
     public Task Unused_index_closes_and_the_next_list_opens_another() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps(options => options with { MaxSmallDirectory = 0 });
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(options => options with { MaxSmallDirectory = 0 });
             await instance.Counters.SetAsync("a", 1, StateCondition.None, default);
             DirectoryIndex? index = await instance.Get<DirectoryIndexes>().FindAsync(cluster.Observer, Counters, default);
 

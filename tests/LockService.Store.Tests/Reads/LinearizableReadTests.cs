@@ -16,7 +16,7 @@ using Xunit;
 namespace LockService.Store.Tests.Reads;
 
 /// <summary>
-/// Tests that <see cref="StoreReader"/> confirms a read with a transaction, which only a leader with a quorum can commit.
+/// Tests that <see cref="StoreClient"/> confirms a read with a transaction, which only a leader with a quorum can commit.
 /// </summary>
 /// <remarks>The fault suite tests this with a deposed leader.</remarks>
 public sealed class LinearizableReadTests
@@ -30,7 +30,7 @@ public sealed class LinearizableReadTests
     public Task Concurrent_reads_share_their_transactions_and_stale_reads_need_none(string read) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             Task ReadAsync() =>
                 read switch
@@ -57,7 +57,7 @@ public sealed class LinearizableReadTests
     public Task Rejection_is_confirmed_by_a_transaction_even_if_its_request_allows_stale_reads() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             var bounded = new IncrementOptions { Max = 1 };
             await instance.Counters.IncrementAsync("c", bounded, default);
 
@@ -88,7 +88,7 @@ public sealed class LinearizableReadTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
             ZooKeeperClient client = instance.Get<SessionManager>().Current;
             string[] pair = ["/".PadRight(600, 'a'), "/".PadRight(600, 'b')];

@@ -21,7 +21,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
     private readonly InMemoryTestServer _one = new();
     private readonly InMemoryTestServer _other = new();
     private readonly FakeLogCollector _log = new();
-    private readonly List<Coordination> _started = [];
+    private readonly List<CoordinationInstance> _started = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -36,7 +36,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
     public async Task Two_standalone_servers_are_refused_and_the_conflict_is_logged_once()
     {
         using var proxy = new ZooKeeperProxy(_other.Port);
-        Coordination instance = Start($"{_one.ConnectString},{proxy.ConnectString}", options =>
+        CoordinationInstance instance = Start($"{_one.ConnectString},{proxy.ConnectString}", options =>
             options with
             {
                 StoreDeadline = TimeSpan.FromMilliseconds(200),
@@ -56,7 +56,9 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
     public async Task Several_addresses_of_one_server_are_served_although_one_is_down()
     {
         using var proxy = new ZooKeeperProxy(_one.Port);
-        Coordination instance = Start($"{_one.ConnectString},localhost:{_one.Port},{proxy.ConnectString},127.0.0.1:{FreePort.Next()}");
+        CoordinationInstance instance = Start(
+            $"{_one.ConnectString},localhost:{_one.Port},{proxy.ConnectString},127.0.0.1:{FreePort.Next()}"
+        );
 
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, default));
 
@@ -68,7 +70,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
     {
         using var proxy = new ZooKeeperProxy(_other.Port);
         proxy.Refuse();
-        Coordination instance = Start($"{_one.ConnectString},{proxy.ConnectString}");
+        CoordinationInstance instance = Start($"{_one.ConnectString},{proxy.ConnectString}");
         LeaseGrant grant = await TestInstances.GrantedAsync(
             instance.Locks.AcquireAsync("l", s_try with { Ttl = TimeSpan.FromMinutes(5) }, default)
         );
@@ -93,7 +95,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         using var first = new ZooKeeperProxy(_one.Port);
         using var second = new ZooKeeperProxy(_other.Port);
         second.Refuse();
-        Coordination instance = Start($"{first.ConnectString},{second.ConnectString}", options =>
+        CoordinationInstance instance = Start($"{first.ConnectString},{second.ConnectString}", options =>
             options with
             {
                 EnsembleCheckInterval = TimeSpan.FromHours(1),
@@ -121,12 +123,17 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         ZooKeeperServer leader = await ensemble.LeaderAsync();
         ZooKeeperServer retired = (await ensemble.FollowersAsync())[0];
         TimeSpan interval = TimeSpan.FromHours(1);
-        Coordination mixed = Start($"{ensemble.ConnectString},{standalone.ConnectString}", options => options with { Root = "/mixed" });
+        CoordinationInstance mixed = Start($"{ensemble.ConnectString},{standalone.ConnectString}", options =>
+            options with
+            {
+                Root = "/mixed",
+            }
+        );
         await IsRefusingAsync(mixed);
         await mixed.DisposeAsync();
 
-        Coordination following = Start(retired.ConnectString, options => options with { EnsembleCheckInterval = interval });
-        Coordination fixedList = Start(retired.ConnectString, options => options with { FollowsReconfiguration = false });
+        CoordinationInstance following = Start(retired.ConnectString, options => options with { EnsembleCheckInterval = interval });
+        CoordinationInstance fixedList = Start(retired.ConnectString, options => options with { FollowsReconfiguration = false });
         await following.Counters.IncrementAsync("c", new IncrementOptions(), default);
         await fixedList.Counters.IncrementAsync("c", new IncrementOptions(), default);
         Assert.Equal([retired.ConnectString], fixedList.Status.Ensemble.Select(server => server.Address));
@@ -156,7 +163,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
     {
         using var proxy = new ZooKeeperProxy(_other.Port);
         proxy.Refuse();
-        Coordination instance = Start($"{_one.ConnectString},{proxy.ConnectString}", options =>
+        CoordinationInstance instance = Start($"{_one.ConnectString},{proxy.ConnectString}", options =>
             options with
             {
                 EnsembleCheckInterval = TimeSpan.FromHours(1),
@@ -165,11 +172,11 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
             }
         );
         SessionManager sessions = instance.Get<SessionManager>();
-        ZooKeeperClient first = await sessions.ConnectedAsync(default);
+        ZooKeeperClient first = await sessions.WaitForClientAsync(default);
 
         proxy.Admit();
         await first.DisposeAsync();
-        Task<ZooKeeperClient> next = sessions.ConnectedAsync(default);
+        Task<ZooKeeperClient> next = sessions.WaitForClientAsync(default);
 
         await IsRefusingAsync(instance);
         Assert.False(next.IsCompleted);
@@ -184,7 +191,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         using var toLeader = new Link((await ensemble.LeaderAsync()).Port);
         using var toFormer = new Link(former.Port);
         toFormer.Refuse();
-        Coordination instance = Start($"127.0.0.1:{toLeader.Port},127.0.0.1:{toFormer.Port}", options =>
+        CoordinationInstance instance = Start($"127.0.0.1:{toLeader.Port},127.0.0.1:{toFormer.Port}", options =>
             options with
             {
                 EnsembleCheckInterval = TimeSpan.FromHours(1),
@@ -219,16 +226,16 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
 
     /// <summary>A slow start is logged as an outage.</summary>
     private static bool IsErrorOtherThanOutage(FakeLogRecord line) =>
-        line.Level == LogLevel.Error && line.Category != typeof(OutageLog).FullName;
+        line.Level == LogLevel.Error && line.Category != typeof(OutageLogger).FullName;
 
-    private static async Task IsRefusingAsync(Coordination instance)
+    private static async Task IsRefusingAsync(CoordinationInstance instance)
     {
         await Eventually.TrueAsync("the instance refuses to serve", () => instance.Refusal is not null);
         Assert.Contains("do not belong to one ensemble", instance.Refusal?.Cause, StringComparison.Ordinal);
         Assert.False(instance.Status.Connected);
     }
 
-    private Coordination Start(string servers, Func<CoordinationOptions, CoordinationOptions>? change = null)
+    private CoordinationInstance Start(string servers, Func<CoordinationOptions, CoordinationOptions>? change = null)
     {
         var options = new CoordinationOptions
         {
@@ -237,7 +244,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
             StoreDeadline = TimeSpan.FromSeconds(40),
             EnsembleCheckInterval = TimeSpan.FromMilliseconds(50),
         };
-        var instance = new Coordination(change?.Invoke(options) ?? options, TimeProvider.System, _log.NewFactory());
+        var instance = new CoordinationInstance(change?.Invoke(options) ?? options, TimeProvider.System, _log.NewFactory());
         _started.Add(instance);
         return instance;
     }

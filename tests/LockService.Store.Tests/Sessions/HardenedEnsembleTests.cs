@@ -52,7 +52,7 @@ public sealed class HardenedEnsembleTests
             SessionTimeout = TimeSpan.FromSeconds(60),
             StoreDeadline = TimeSpan.FromSeconds(30),
         };
-        await using var instance = new Coordination(options, TimeProvider.System, log.NewFactory());
+        await using var instance = new CoordinationInstance(options, TimeProvider.System, log.NewFactory());
         SessionManager sessions = instance.Get<SessionManager>();
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
         await sessions.Current.ProbeCommitAsync();

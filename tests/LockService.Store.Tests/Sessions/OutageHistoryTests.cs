@@ -24,7 +24,7 @@ public sealed class OutageHistoryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 20 * s_second }, default));
             TimeSpan granted = cluster.Now;
 
@@ -48,7 +48,7 @@ public sealed class OutageHistoryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_lease with { Ttl = 10 * s_second }, default));
             TimeSpan ready = TimeSpan.Zero;
 
@@ -93,7 +93,7 @@ public sealed class OutageHistoryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(options => options with { SessionTimeout = 60 * s_second }, network);
+            CoordinationInstance instance = cluster.Start(options => options with { SessionTimeout = 60 * s_second }, network);
             SessionManager sessions = instance.Get<SessionManager>();
             sessions.StartProbing();
             await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);

@@ -24,7 +24,7 @@ public sealed class StoreLayoutTests
                 await cluster.Observer.CreateAsync(Root);
             }
 
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 1);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 1);
             Assert.Equal([null, null], await Task.WhenAll(instances.Select(instance => instance.Layout)));
             await Task.WhenAll(instances.Select(instance => instance.Counters.IncrementAsync("c", new IncrementOptions(), default)));
 
@@ -42,7 +42,7 @@ public sealed class StoreLayoutTests
         {
             await cluster.Observer.CreateAsync(Root, Encoding.ASCII.GetBytes(data));
             await cluster.Observer.CreateAsync($"{Root}/counters");
-            Coordination[] instances = [cluster.Start(), cluster.Start()];
+            CoordinationInstance[] instances = [cluster.Start(), cluster.Start()];
 
             StoreLayoutException?[] refusals = await Task.WhenAll(instances.Select(instance => instance.Layout));
 
@@ -69,7 +69,7 @@ public sealed class StoreLayoutTests
             await cluster.Observer.CreateAsync($"{Root}/counters");
             VirtualNetwork network = cluster.NewNetwork();
             network.Refuse(TimeSpan.FromSeconds(30));
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await cluster.PassAsync(TimeSpan.FromSeconds(29));
             Assert.False(instance.Layout.IsCompleted);
 
@@ -82,7 +82,7 @@ public sealed class StoreLayoutTests
     public Task Store_that_was_emptied_while_an_instance_ran_is_usable_by_the_next_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination one = cluster.Start();
+            CoordinationInstance one = cluster.Start();
             await one.Counters.IncrementAsync("c", new IncrementOptions(), default);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             await DeleteAsync(cluster, Root);

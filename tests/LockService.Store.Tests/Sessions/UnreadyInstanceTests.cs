@@ -27,7 +27,7 @@ public sealed class UnreadyInstanceTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             for (int outage = 0; outage < 2; outage++)
             {
                 Task waiting = WaitAsync(instance, kind, "name");
@@ -48,7 +48,7 @@ public sealed class UnreadyInstanceTests
             }
         });
 
-    private static Task<AcquireResult> AcquireAsync(Coordination instance, string owner) =>
+    private static Task<AcquireResult> AcquireAsync(CoordinationInstance instance, string owner) =>
         instance.Locks.AcquireAsync(
             "name",
             new AcquireOptions
@@ -61,7 +61,7 @@ public sealed class UnreadyInstanceTests
             default
         );
 
-    private static async Task WaitAsync(Coordination instance, string kind, string name)
+    private static async Task WaitAsync(CoordinationInstance instance, string kind, string name)
     {
         await AcquireAsync(instance, "holder");
         var oneToken = new TakeOptions
@@ -94,7 +94,7 @@ public sealed class UnreadyInstanceTests
         );
     }
 
-    private static async Task ReadStreamAsync(Coordination instance, string name)
+    private static async Task ReadStreamAsync(CoordinationInstance instance, string name)
     {
         using Subscription<LeaseEvent> events = await instance.Locks.ListenAsync(name, null, default);
         while (true)

@@ -44,7 +44,7 @@ public sealed class SweepErrorsTests
     public Task Inaccessible_locks_do_not_stop_the_sweep_of_other_resources() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination gone = cluster.Start();
+            CoordinationInstance gone = cluster.Start();
             foreach (string name in (string[])["closed-1", "open-1", "closed-2", "open-2"])
             {
                 await TestInstances.GrantedAsync(gone.Locks.AcquireAsync(name, s_short, default));
@@ -57,10 +57,10 @@ public sealed class SweepErrorsTests
             await gone.DisposeAsync();
 
             var log = new FakeLogCollector();
-            await using var sweeping = new Coordination(
+            await using var sweeping = new CoordinationInstance(
                 cluster.Options(),
                 cluster.Clock,
-                cluster.NewLogs(log.NewFactory(typeof(Sweeps).FullName))
+                cluster.NewLogs(log.NewFactory(typeof(SweepRunner).FullName))
             );
             // Wait for two sweeps: the one at start-up, and the next one after the default interval.
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));

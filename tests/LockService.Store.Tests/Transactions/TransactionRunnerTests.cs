@@ -17,7 +17,7 @@ public sealed class TransactionRunnerTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             await cluster
                 .Start()
                 .Configuration.PutAsync("key", new NewConfig("1"u8.ToArray(), "text/plain", "test", null), StateCondition.None, null);

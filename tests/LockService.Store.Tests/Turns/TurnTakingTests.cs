@@ -67,7 +67,7 @@ public sealed class TurnTakingTests
         Scenario.RunAsync(async cluster =>
         {
             // A session stays slightly beyond the limit, because the comparison with other servers takes time too.
-            double slowMs = partOfLimit * ZooKeeper.SlowServers.Limit.TotalMilliseconds;
+            double slowMs = partOfLimit * ZooKeeper.SlowServerFailover.Limit.TotalMilliseconds;
 
             // An increment that misses its deadline throws.
             List<double>[] latencies = await MeasureAsync(cluster, "counter", roundTripsMs: [20, slowMs], TimeSpan.FromSeconds(6));
@@ -79,7 +79,7 @@ public sealed class TurnTakingTests
     public Task Turn_of_a_crashed_instance_times_out() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 1);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 1);
             await instances[1].Counters.IncrementAsync("hot", new IncrementOptions(), default);
             var abandoned = new TurnNotice("/lockservice/counters/hot", "abc", TimeSpan.FromMilliseconds(200));
             Assert.True(await instances[0].Get<TurnTaking>().TrySendAsync([abandoned]));
@@ -95,8 +95,8 @@ public sealed class TurnTakingTests
     /// <returns>For each instance, the duration of each call in milliseconds.</returns>
     private static async Task<List<double>[]> MeasureAsync(VirtualCluster cluster, string kind, double[] roundTripsMs, TimeSpan duration)
     {
-        Coordination[] instances = [.. roundTripsMs.Select(roundTrip => cluster.StartDistant(1, roundTrip / 2)[0])];
-        foreach (Coordination instance in instances)
+        CoordinationInstance[] instances = [.. roundTripsMs.Select(roundTrip => cluster.StartDistant(1, roundTrip / 2)[0])];
+        foreach (CoordinationInstance instance in instances)
         {
             await ChangeAsync(instance, kind);
         }
@@ -111,7 +111,7 @@ public sealed class TurnTakingTests
             })
         );
 
-        async Task CallAsync(Coordination instance, List<double> latencies)
+        async Task CallAsync(CoordinationInstance instance, List<double> latencies)
         {
             while (cluster.Now < end)
             {
@@ -122,7 +122,7 @@ public sealed class TurnTakingTests
         }
     }
 
-    private static Task ChangeAsync(Coordination instance, string kind) =>
+    private static Task ChangeAsync(CoordinationInstance instance, string kind) =>
         kind switch
         {
             "counter" => instance.Counters.IncrementAsync("hot", new IncrementOptions(), default),
@@ -142,7 +142,7 @@ public sealed class TurnTakingTests
         Scenario.RunAsync(async cluster =>
         {
             const int messages = 200;
-            Coordination[] instances = cluster.StartDistant(count, latencyMs);
+            CoordinationInstance[] instances = cluster.StartDistant(count, latencyMs);
             for (int i = 0; i < messages; i += 100)
             {
                 await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
@@ -153,7 +153,7 @@ public sealed class TurnTakingTests
             Assert.Equal(messages, shares.Sum());
             Assert.True(shares.Min() > shares.Max() / 3, string.Join(", ", shares));
 
-            static async Task<int> DrainAsync(Coordination instance)
+            static async Task<int> DrainAsync(CoordinationInstance instance)
             {
                 int share = 0;
                 while (
@@ -173,7 +173,7 @@ public sealed class TurnTakingTests
         {
             const int messages = 2_600;
             const int consumers = 12;
-            Coordination[] instances = cluster.StartDistant(3, latencyMs: 1);
+            CoordinationInstance[] instances = cluster.StartDistant(3, latencyMs: 1);
             for (int i = 0; i < messages; i += 100)
             {
                 await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
@@ -204,7 +204,7 @@ public sealed class TurnTakingTests
         Scenario.RunAsync(async cluster =>
         {
             TimeSpan end = TimeSpan.FromSeconds(seconds);
-            Coordination[] instances = cluster.StartDistant(count, latencyMs);
+            CoordinationInstance[] instances = cluster.StartDistant(count, latencyMs);
             int[] changes = new int[count];
 
             await Task.WhenAll(
@@ -212,7 +212,7 @@ public sealed class TurnTakingTests
                     .Range(0, 64)
                     .Select(async caller =>
                     {
-                        Coordination instance = instances[caller % count];
+                        CoordinationInstance instance = instances[caller % count];
                         for (; cluster.Now < end; changes[caller % count]++)
                         {
                             await ChangeAsync(instance, kind);
@@ -230,7 +230,7 @@ public sealed class TurnTakingTests
         Scenario.RunAsync(async cluster =>
         {
             TimeSpan end = TimeSpan.FromSeconds(1);
-            Coordination[] instances = cluster.StartDistant(count, latencyMs);
+            CoordinationInstance[] instances = cluster.StartDistant(count, latencyMs);
             int[] changes = new int[count];
             int committed = 0;
             TransactionOperation[] both =

@@ -54,7 +54,7 @@ active [2] proctype Instance() {
 end:
   do
   :: read()
-  :: d_step { old = seen.directory; read(); seen.directory = old; old = 0 }  /* a sweep reads the directory first (DocumentDeletion) */
+  :: d_step { old = seen.directory; read(); seen.directory = old; old = 0 }  /* a sweep reads the directory first (ObsoleteZnodeDeleter) */
 #ifdef NO_DIRECTORY_FIRST
   :: seen.directory = quorum.directory
 #endif

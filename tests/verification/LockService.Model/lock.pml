@@ -19,7 +19,7 @@ active proctype Clock() {
   now++
 }
 
-/* A write that changes the document also deletes the lease znode that it saw, which a re-created lock cannot have (LeasePolicy). */
+/* A write that changes the document also deletes the lease znode that it saw, which a re-created lock cannot have (LeaseDocumentPolicy). */
 #ifdef NO_CHILD_CHECK
 #define SAME_LEASE true
 #else
@@ -98,7 +98,7 @@ active [2] proctype Instance() {
   mtype operation;
   byte lease;    /* the name of the client's lease znode; names are never reused */
   byte sent;     /* when the client sent its request */
-  byte seen_at;  /* when the instance first read this version of the lease znode (LeaseTable) */
+  byte seen_at;  /* when the instance first read this version of the lease znode (LeaseExpiryTable) */
   byte grant, i;
 end:
   do

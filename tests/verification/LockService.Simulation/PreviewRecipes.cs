@@ -10,7 +10,7 @@ namespace LockService.Simulation;
 /// <summary>Lets tests reach the previews of an instance in the same way as its stable recipes.</summary>
 internal static class PreviewRecipes
 {
-    extension(Coordination instance)
+    extension(CoordinationInstance instance)
     {
         internal GroupRecipe Groups => instance.Get<GroupRecipe>();
 

@@ -36,16 +36,16 @@ internal static class ConfigEndpoints
             .WithCommandProblems()
             .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost)
             .WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest)
-            .TakingIdempotencyKeys();
+            .WithIdempotencyKey();
         config.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getConfig").AllowStaleReads().WithWaiting();
         config.MapMethods("/{name}/history", Methods.GetAndHead, ListVersionsAsync).WithName("getConfigHistory").AllowStaleReads();
         config
             .MapPost("/{name}/rollback", RollBackAsync)
             .WithName("rollBackConfig")
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
-            .TakingReasons();
-        config.MapDelete("/{name}", RemoveAsync).WithName("removeConfig").TakingIdempotencyKeys().TakingReasons();
+            .WithIdempotencyKey()
+            .WithReasonParameter();
+        config.MapDelete("/{name}", RemoveAsync).WithName("removeConfig").WithIdempotencyKey().WithReasonParameter();
         config
             .MapMethods("", Methods.GetAndHead, ListAsync)
             .WithName("listConfig")
@@ -62,8 +62,8 @@ internal static class ConfigEndpoints
     /// `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this
     /// binding.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<ConfigReply>>, Tagged<Created<ConfigReply>>, PreconditionFailed>> PutAsync(
-        AnyBody body,
+    private static async Task<Results<ETagResult<Ok<ConfigReply>>, ETagResult<Created<ConfigReply>>, PreconditionFailed>> PutAsync(
+        RawBodyRequest body,
         Preconditions conditions,
         CommentInQuery comment,
         LeaseInQuery lease,
@@ -141,26 +141,26 @@ internal static class ConfigEndpoints
     /// <remarks>
     /// Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
     /// </remarks>
-    private static async Task<Results<Tagged<Ok<ConfigReply>>, ResourceNotFound, PreconditionFailed>> RollBackAsync(
-        Command<RollbackRequest> command,
+    private static async Task<Results<ETagResult<Ok<ConfigReply>>, ResourceNotFound, PreconditionFailed>> RollBackAsync(
+        ResourceRequest<RollbackRequest> request,
         Preconditions conditions,
         ConfigurationRecipe configuration,
         HttpContext context
     )
     {
-        long version = command.Body.Version!.Value;
+        long version = request.Body.Version!.Value;
         RollBackResult result = await configuration.RollBackAsync(
-            command.Name,
+            request.Name,
             version,
             CallerAddress.NameOf(context),
             conditions.ToCondition(),
-            command.Key
+            request.Key
         );
         return result switch
         {
             RollBackResult.Done(var state) => TypedResults.Ok(state.ToReply()).WithETag(state.Tag),
-            RollBackResult.NotFound => NotFound(command.Name, version),
-            _ => new PreconditionFailed("key", command.Name),
+            RollBackResult.NotFound => NotFound(request.Name, version),
+            _ => new PreconditionFailed("key", request.Name),
         };
     }
 
@@ -169,7 +169,7 @@ internal static class ConfigEndpoints
     private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         ConfigurationRecipe configuration
     )
     {

@@ -55,7 +55,7 @@ internal static class ConfigTranslation
             return item;
         }
 
-        if (IsDeclaredJson(state.ContentType) && AnyBody.IsJson(body.Span, ContractJson.MaxDepth - LevelsAround))
+        if (IsDeclaredJson(state.ContentType) && RawBodyRequest.IsJson(body.Span, ContractJson.MaxDepth - LevelsAround))
         {
             return item with { Value = new JsonText(body) };
         }

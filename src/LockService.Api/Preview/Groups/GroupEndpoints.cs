@@ -33,16 +33,16 @@ internal static class GroupEndpoints
             .WithCommandProblems()
             .WithProblem<GroupFullException>(GroupProblems.Full)
             .WithProblem<NameTakenException>(ProblemKind.NameTaken)
-            .TakingIdempotencyKeys();
-        groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().TakingIdempotencyKeys().ServingHolders();
-        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").RenewingOrEndingLeases();
+            .WithIdempotencyKey();
+        groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().WithIdempotencyKey().WithHolderPriority();
+        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").AsRenewalOrRelease();
         groups
             .MapPost("/{name}/assignment", AssignAsync)
             .WithName("getAssignment")
             .WithCommandProblems()
             .WithWaiting()
-            .TakingIdempotencyKeys();
-        groups.MapDelete("/{name}", RemoveAsync).WithName("removeMember").TakingIdempotencyKeys().TakingReasons();
+            .WithIdempotencyKey();
+        groups.MapDelete("/{name}", RemoveAsync).WithName("removeMember").WithIdempotencyKey().WithReasonParameter();
         groups.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getGroup").AllowStaleReads().WithWaiting();
         groups.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listGroups").AllowStaleReads();
         groups.MapGet("/{name}/events", ListenAsync).WithName("listenToGroup").WithProblems(ProblemKind.TooManyWaiters);
@@ -55,7 +55,7 @@ internal static class GroupEndpoints
     /// the name belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.
     /// </remarks>
     private static async Task<Results<Ok<MemberLeaseReply>, LeaseLost>> JoinAsync(
-        Command<JoinRequest> command,
+        ResourceRequest<JoinRequest> request,
         GroupRecipe groups,
         HttpContext context,
         CancellationToken cancellationToken
@@ -63,15 +63,15 @@ internal static class GroupEndpoints
     {
         var options = new JoinOptions
         {
-            Member = command.Body.Member,
+            Member = request.Body.Member,
             Principal = context.Principal,
-            MayReplace = LeaseOwnership.MayActOn(context, "groups", command.Name),
-            Data = command.Body.Data.ToRecipe(),
-            Weight = command.Body.Weight,
-            Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-            Key = command.Key,
+            MayReplace = LeaseOwnership.MayActOn(context, "groups", request.Name),
+            Data = request.Body.Data.ToRecipe(),
+            Weight = request.Body.Weight,
+            Ttl = TimeSpan.FromMilliseconds(request.Body.TtlMs),
+            Key = request.Key,
         };
-        return OkOrLeaseLost(await groups.JoinAsync(command.Name, options, cancellationToken));
+        return OkOrLeaseLost(await groups.JoinAsync(request.Name, options, cancellationToken));
     }
 
     /// <summary>Renew a membership</summary>
@@ -80,22 +80,22 @@ internal static class GroupEndpoints
     /// member's published data. Any instance can renew any lease.
     /// </remarks>
     private static async Task<Results<Ok<MemberLeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewMemberRequest> command,
+        ResourceRequest<RenewMemberRequest> request,
         GroupRecipe groups,
         CancellationToken cancellationToken
     )
     {
-        RenewMemberRequest body = command.Body;
+        RenewMemberRequest body = request.Body;
         TimeSpan? ttl = Durations.FromMilliseconds(body.TtlMs);
         ReadOnlyMemory<byte>? data = body.Data.IsMissing || body.Data.IsNull ? default(ReadOnlyMemory<byte>?) : body.Data.Utf8;
-        return OkOrLeaseLost(await groups.RenewAsync(command.Name, body.LeaseId, ttl, data, command.Key, cancellationToken));
+        return OkOrLeaseLost(await groups.RenewAsync(request.Name, body.LeaseId, ttl, data, request.Key, cancellationToken));
     }
 
     /// <summary>Leave a group</summary>
     /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, GroupRecipe groups)
+    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(ResourceRequest<ReleaseRequest> request, GroupRecipe groups)
     {
-        bool hasLeft = await groups.LeaveAsync(command.Name, command.Body.LeaseId);
+        bool hasLeft = await groups.LeaveAsync(request.Name, request.Body.LeaseId);
         return hasLeft ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -106,7 +106,7 @@ internal static class GroupEndpoints
     private static async Task<Results<NoContent, ResourceNotFound>> RemoveAsync(
         NameInPath path,
         MemberInQuery member,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         GroupRecipe groups
     )
     {
@@ -123,15 +123,15 @@ internal static class GroupEndpoints
     /// change. It does not renew the lease.
     /// </remarks>
     private static async Task<Results<Ok<AssignmentReply>, LimitMismatch, LeaseLost>> AssignAsync(
-        Command<AssignmentRequest> command,
+        ResourceRequest<AssignmentRequest> request,
         GroupRecipe groups,
         CancellationToken cancellationToken
     )
     {
         AssignmentResult result = await groups.AssignAsync(
-            command.Name,
-            command.Body.LeaseId,
-            command.Body.ToRecipe(command.Key),
+            request.Name,
+            request.Body.LeaseId,
+            request.Body.ToRecipe(request.Key),
             cancellationToken
         );
         return result switch
@@ -139,7 +139,7 @@ internal static class GroupEndpoints
             AssignmentResult.Assigned assigned => TypedResults.Ok(assigned.ToReply()),
             AssignmentResult.PartitionCountMismatch(var number) => new LimitMismatch(
                 number,
-                $"The group '{command.Name}' uses {number} partitions, but the request has {command.Body.Partitions}."
+                $"The group '{request.Name}' uses {number} partitions, but the request has {request.Body.Partitions}."
             ),
             _ => new LeaseLost(),
         };

@@ -34,16 +34,16 @@ internal static class OnceEndpoints
             .WithMetadata(OnceExamples.All)
             .WithStoreProblems()
             .WithPermission("once");
-        once.MapPost("/{name}", GetAsync).WithName("getOnce").WithCommandProblems().WithWaiting().TakingIdempotencyKeys();
+        once.MapPost("/{name}", GetAsync).WithName("getOnce").WithCommandProblems().WithWaiting().WithIdempotencyKey();
         once.MapPut("/{name}", PublishAsync)
             .WithName("publishOnce")
             .WithPermission("once", Verb.Use)
             .WithCommandProblems()
-            .TakingIdempotencyKeys()
-            .ServingHolders();
-        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").RenewingOrEndingLeases();
-        once.MapPost("/{name}/release", ReleaseAsync).WithName("releaseOnce").RenewingOrEndingLeases();
-        once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").TakingIdempotencyKeys();
+            .WithIdempotencyKey()
+            .WithHolderPriority();
+        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").AsRenewalOrRelease();
+        once.MapPost("/{name}/release", ReleaseAsync).WithName("releaseOnce").AsRenewalOrRelease();
+        once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").WithIdempotencyKey();
     }
 
     /// <summary>Get a value, or a lease to compute it</summary>
@@ -52,7 +52,7 @@ internal static class OnceEndpoints
     /// for it to publish the value. If the loader's lease expires or is released, the next waiter becomes the loader.
     /// </remarks>
     private static async Task<Results<Ok<OnceReply>, NotLoaded, LeaseLost>> GetAsync(
-        Command<LoadRequest> command,
+        ResourceRequest<LoadRequest> request,
         OnceRecipe once,
         HttpContext context,
         CancellationToken cancellationToken
@@ -60,22 +60,22 @@ internal static class OnceEndpoints
     {
         var options = new AcquireOptions
         {
-            Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-            Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
-            Owner = command.Body.Owner ?? CallerAddress.Of(context),
+            Ttl = TimeSpan.FromMilliseconds(request.Body.TtlMs),
+            Wait = TimeSpan.FromMilliseconds(request.Body.WaitMs),
+            Owner = request.Body.Owner ?? CallerAddress.Of(context),
             Principal = context.Principal,
-            Metadata = command.Body.Metadata,
-            Key = command.Key,
+            Metadata = request.Body.Metadata,
+            Key = request.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        OnceResult result = await once.GetAsync(command.Name, options, cancellationToken);
+        OnceResult result = await once.GetAsync(request.Name, options, cancellationToken);
         return result switch
         {
             OnceResult.Reader reader => TypedResults.Ok(
-                new OnceReply(command.Name, OnceRole.Reader, new JsonText(reader.Json), reader.Age.ToMilliseconds())
+                new OnceReply(request.Name, OnceRole.Reader, new JsonText(reader.Json), reader.Age.ToMilliseconds())
             ),
-            OnceResult.Loader(var grant) => TypedResults.Ok(ToReply(command.Name, grant)),
-            OnceResult.NotLoaded => new NotLoaded(command.Name),
+            OnceResult.Loader(var grant) => TypedResults.Ok(ToReply(request.Name, grant)),
+            OnceResult.NotLoaded => new NotLoaded(request.Name),
             _ => new LeaseLost(),
         };
     }
@@ -86,14 +86,14 @@ internal static class OnceEndpoints
     /// `lease-lost` and nothing is stored.
     /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> PublishAsync(
-        Command<PublishRequest> command,
+        ResourceRequest<PublishRequest> request,
         OnceRecipe once,
         CancellationToken cancellationToken
     )
     {
-        PublishRequest body = command.Body;
+        PublishRequest body = request.Body;
         TimeSpan ttl = TimeSpan.FromMilliseconds(body.TtlMs);
-        bool wasPublished = await once.PublishAsync(command.Name, body.LeaseId, body.Value.Utf8, ttl, command.Key, cancellationToken);
+        bool wasPublished = await once.PublishAsync(request.Name, body.LeaseId, body.Value.Utf8, ttl, request.Key, cancellationToken);
         return wasPublished ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -103,21 +103,21 @@ internal static class OnceEndpoints
     /// Fails with `lease-lost` if the lease has already ended.
     /// </remarks>
     private static async Task<Results<Ok<LeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command,
+        ResourceRequest<RenewRequest> request,
         OnceRecipe once,
         CancellationToken cancellationToken
     )
     {
-        TimeSpan? ttl = Durations.FromMilliseconds(command.Body.TtlMs);
-        LeaseGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, cancellationToken);
+        TimeSpan? ttl = Durations.FromMilliseconds(request.Body.TtlMs);
+        LeaseGrant? grant = await once.RenewAsync(request.Name, request.Body.LeaseId, ttl, cancellationToken);
         return grant is null ? new LeaseLost() : TypedResults.Ok(grant.ToReply());
     }
 
     /// <summary>Release the loader's lease</summary>
     /// <remarks>Gives up without publishing a value. The next waiter becomes the loader.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, OnceRecipe once)
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(ResourceRequest<ReleaseRequest> request, OnceRecipe once)
     {
-        bool wasReleased = await once.ReleaseAsync(command.Name, command.Body.LeaseId);
+        bool wasReleased = await once.ReleaseAsync(request.Name, request.Body.LeaseId);
         return wasReleased ? TypedResults.NoContent() : new LeaseLost();
     }
 
@@ -129,7 +129,7 @@ internal static class OnceEndpoints
     private static async Task<NoContent> RemoveAsync(
         NameInPath path,
         ReasonInQuery reason,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         OnceRecipe once,
         HttpContext context,
         CancellationToken cancellationToken

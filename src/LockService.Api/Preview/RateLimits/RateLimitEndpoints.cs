@@ -28,12 +28,12 @@ internal static class RateLimitEndpoints
             .WithName("takeRateLimit")
             .WithCommandProblems()
             .WithWaiting()
-            .TakingIdempotencyKeys()
+            .WithIdempotencyKey()
             .WithMetadata(RateLimitHeaders.All);
-        limits.MapPost("/{name}/give-back", GiveBackAsync).WithName("giveBackRateLimit").WithCommandProblems().TakingIdempotencyKeys();
+        limits.MapPost("/{name}/give-back", GiveBackAsync).WithName("giveBackRateLimit").WithCommandProblems().WithIdempotencyKey();
         limits.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getRateLimit").AllowStaleReads();
         limits.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listRateLimits").AllowStaleReads();
-        limits.MapDelete("/{name}", RemoveAsync).WithName("resetRateLimit").TakingIdempotencyKeys().TakingReasons();
+        limits.MapDelete("/{name}", RemoveAsync).WithName("resetRateLimit").WithIdempotencyKey().WithReasonParameter();
     }
 
     /// <summary>Take tokens from a rate limit</summary>
@@ -46,13 +46,13 @@ internal static class RateLimitEndpoints
     /// it, or ZooKeeper is unavailable.
     /// </remarks>
     private static async Task<WithRateLimitHeaders<Results<Ok<TakeRateLimitReply>, RateLimited>>> TakeAsync(
-        Command<TakeRateLimitRequest> command,
+        ResourceRequest<TakeRateLimitRequest> request,
         RateLimitRecipe rateLimits,
         CancellationToken cancellationToken
     )
     {
-        TakeOptions options = command.Body.ToOptions();
-        TakeResult taken = await rateLimits.TakeAsync(command.Name, options, command.Key, cancellationToken);
+        TakeOptions options = request.Body.ToOptions();
+        TakeResult taken = await rateLimits.TakeAsync(request.Name, options, request.Key, cancellationToken);
         return new(taken.IsAllowed ? TypedResults.Ok(taken.ToReply()) : new RateLimited(taken), taken, options);
     }
 
@@ -62,12 +62,12 @@ internal static class RateLimitEndpoints
     /// limit has no further effect.
     /// </remarks>
     private static async Task<NoContent> GiveBackAsync(
-        Command<GiveBackRateLimitRequest> command,
+        ResourceRequest<GiveBackRateLimitRequest> request,
         RateLimitRecipe rateLimits,
         CancellationToken cancellationToken
     )
     {
-        await rateLimits.GiveBackAsync(command.Name, command.Body.Cost, command.Key, cancellationToken);
+        await rateLimits.GiveBackAsync(request.Name, request.Body.Cost, request.Key, cancellationToken);
         return TypedResults.NoContent();
     }
 
@@ -121,7 +121,7 @@ internal static class RateLimitEndpoints
     /// </remarks>
     private static async Task<NoContent> RemoveAsync(
         NameInPath path,
-        KeyInHeader key,
+        IdempotencyKeyInHeader key,
         RateLimitRecipe rateLimits,
         CancellationToken cancellationToken
     )

@@ -32,7 +32,7 @@ internal static class TransactionEndpoints
             .WithCommandProblems()
             .WithProblems(ProblemKind.NotFound, QueueProblems.Full)
             .WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest)
-            .TakingIdempotencyKeys();
+            .WithIdempotencyKey();
     }
 
     /// <summary>Run a transaction</summary>
@@ -43,41 +43,41 @@ internal static class TransactionEndpoints
     /// response is that operation's error with its `index`. A read-only transaction returns a consistent snapshot.
     /// </remarks>
     private static async Task<Results<Ok<TransactionReply>, CounterOutOfRange, LeaseLost>> RunAsync(
-        NamelessCommand<TransactionRequest> command,
+        BodyOnlyRequest<TransactionRequest> request,
         TransactionRecipe transactions,
         IOptions<FeatureOptions> features,
         HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        if (features.Value.Disabled.HasFlag(PreviewFeatures.Configuration) && UsesConfiguration(command.Body))
+        if (features.Value.Disabled.HasFlag(PreviewFeatures.Configuration) && UsesConfiguration(request.Body))
         {
-            throw new ProblemException(new RequiredFeature(PreviewFeatures.Configuration).ToProblem());
+            throw new ProblemException(new RequiredFeatureMetadata(PreviewFeatures.Configuration).ToProblem());
         }
 
         string caller = CallerAddress.NameOf(context);
         string? traceparent = QueueTranslation.TraceparentOf(context);
-        TransactionOperation[] then = [.. command.Body.Then.Select(operation => operation.ToRecipe(caller, traceparent))];
-        TransactionOperation[] otherwise = [.. command.Body.Else.Select(operation => operation.ToRecipe(caller, traceparent))];
+        TransactionOperation[] then = [.. request.Body.Then.Select(operation => operation.ToRecipe(caller, traceparent))];
+        TransactionOperation[] otherwise = [.. request.Body.Else.Select(operation => operation.ToRecipe(caller, traceparent))];
 
         // If the outcome stays unknown, either branch may have been applied.
-        Audit(context, [.. command.Body.Then, .. command.Body.Else]);
+        Audit(context, [.. request.Body.Then, .. request.Body.Else]);
         TransactionAnswer result = await transactions.RunAsync(
-            [.. command.Body.If.Select(condition => condition.ToRecipe())],
+            [.. request.Body.If.Select(condition => condition.ToRecipe())],
             then,
             otherwise,
-            command.Key,
+            request.Key,
             cancellationToken
         );
         if (result is TransactionAnswer.Rejected rejected)
         {
             bool isInThen = then.ElementAtOrDefault(rejected.Index) == rejected.Operation;
-            Audit(context, [(isInThen ? command.Body.Then : command.Body.Else)[rejected.Index]]);
+            Audit(context, [(isInThen ? request.Body.Then : request.Body.Else)[rejected.Index]]);
             return Reject(rejected);
         }
 
         var done = (TransactionAnswer.Done)result;
-        IReadOnlyList<TransactionOperationRequest> operations = done.Succeeded ? command.Body.Then : command.Body.Else;
+        IReadOnlyList<TransactionOperationRequest> operations = done.Succeeded ? request.Body.Then : request.Body.Else;
         Audit(context, operations);
         return TypedResults.Ok(
             new TransactionReply(done.Succeeded, [.. operations.Zip(done.Results, (operation, outcome) => operation.ToReply(outcome))])

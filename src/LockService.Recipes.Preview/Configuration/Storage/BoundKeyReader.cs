@@ -20,11 +20,11 @@ internal sealed class BoundKeyReader(ConfigBodies bodies, BatchedReads reads, Co
         List<Binding> keys = [];
         foreach (string[] names in children.Chunk(2 * LeaseBindings.MaxKeys))
         {
-            string[] paths = [.. names.Select(name => $"{options.Root}/{ConfigKind.Instance.Name}/{name}")];
+            string[] paths = [.. names.Select(name => $"{options.Root}/{ConfigFormat.Instance.Name}/{name}")];
             NodeData?[] nodes = await reads.GetDataAsync(client, paths, latest: false, cancellationToken);
             for (int i = 0; i < names.Length; i++)
             {
-                DocumentNode<ConfigKey?> key = ConfigKind.Instance.TryParse(nodes[i]) ?? default;
+                DocumentNode<ConfigKey?> key = ConfigFormat.Instance.TryParse(nodes[i]) ?? default;
                 if (key.Content?.Newest.BoundTo == lease)
                 {
                     keys.Add(new BoundKey($"{lease}/{names[i]}", paths[i], key, bodies));

@@ -10,8 +10,10 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 /// Stores and caches the bodies of configuration keys. Bodies are immutable, so concurrent readers share one read and one copy.
 /// Thread-safe.
 /// </summary>
-/// <remarks><code>&lt;root&gt;/bodies/&lt;random&gt;   persistent; data = the body</code><paramref name="maxBytes"/> bounds the cache.</remarks>
-internal sealed class ConfigBodies(StoreReader store, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
+/// <remarks>
+/// <code>&lt;root&gt;/bodies/&lt;random&gt;   persistent; data = the body</code><paramref name="maxBytes"/> bounds the cache.
+/// </remarks>
+internal sealed class ConfigBodies(StoreClient store, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
 {
     /// <summary>
     /// The estimated bytes of a cache entry apart from its body. If only bodies counted towards the size limit, the cache could hold
@@ -32,7 +34,7 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
 
     /// <summary>Creates the parent znode of all bodies if it is missing.</summary>
     internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
-        NodeTree.EnsureAsync(client, _path, default, cancellationToken);
+        ZnodeCreator.EnsureAsync(client, _path, default, cancellationToken);
 
     internal void AddCreation(AtomicWrite write, string name, ReadOnlyMemory<byte> body) =>
         write.Create(PathOf(name), body, CreateMode.Persistent);
@@ -101,7 +103,7 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string name)
     {
         string path = PathOf(name);
-        NodeData? body = await store.ReadAsync(
+        NodeData? body = await store.RunWithRetriesAsync(
             async (client, token) =>
             {
                 NodeData? found = await client.GetDataAsync(path, token);
@@ -110,7 +112,7 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
                     return found;
                 }
 
-                return await StoreReader.GetLatestAsync(client, path, token);
+                return await StoreClient.GetLatestAsync(client, path, token);
             },
             CancellationToken.None
         );

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 internal sealed class ConfigParticipant(
     DocumentParticipant<ConfigKey?, StoredVersion> key,
     ConfigBodies bodies,
-    StoreReader store,
+    StoreClient store,
     TimeProvider clock
 ) : TransactionParticipant(key.Resource)
 {
@@ -62,7 +62,7 @@ internal sealed class ConfigParticipant(
     internal override bool IsUsed => key.IsUsed;
 
     /// <summary>The state of the key, including earlier changes in this transaction.</summary>
-    internal DocumentNode<ConfigKey?> Read() => key.Read();
+    internal DocumentNode<ConfigKey?> Read() => key.ReadAndRequireUnchanged();
 
     /// <summary>Adds a version with a new body.</summary>
     /// <param name="value">The body and its metadata.</param>
@@ -91,7 +91,7 @@ internal sealed class ConfigParticipant(
     /// </returns>
     internal bool Remove()
     {
-        bool existed = _endedWithLease || key.Read().Content is not null;
+        bool existed = _endedWithLease || key.ReadAndRequireUnchanged().Content is not null;
         _endedWithLease = false;
         key.Apply(_ => new(true, null, null!));
         return existed;
@@ -148,7 +148,7 @@ internal sealed class ConfigParticipant(
         NodeData? binding = null;
         if (_before?.Newest.BoundTo is { } holder)
         {
-            binding = await store.ReadAsync((client, token) => client.GetDataAsync(BindingOf(holder), token), deadline);
+            binding = await store.RunWithRetriesAsync((client, token) => client.GetDataAsync(BindingOf(holder), token), deadline);
         }
 
         _isBound = binding is not null;
@@ -201,6 +201,6 @@ internal sealed class ConfigParticipant(
     internal override async Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
     {
         await key.RecoverAsync(write, rejection, deadline);
-        await store.ReadAsync(bodies.EnsureParentAsync, deadline);
+        await store.RunWithRetriesAsync(bodies.EnsureParentAsync, deadline);
     }
 }

@@ -15,12 +15,12 @@ namespace LockService.Recipes.Leases.Deadlocks;
 /// left and come back: they were all present at the same time, between the two reads. The class is thread-safe.
 /// </para>
 /// </remarks>
-internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks contended, TimeProvider clock)
+internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLockFinder contended, TimeProvider clock)
 {
     /// <summary>The graph is truncated after this many edges.</summary>
     private const int MaxWaits = 10_000;
 
-    private DocumentDirectory<LeaseDocument?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Documents;
+    private DocumentRepository<LeaseDocument?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Documents;
 
     /// <summary>Reads the wait-for graph of the selected locks. It includes every wait that lasts for the whole call.</summary>
     /// <exception cref="StoreUnavailableException">The read timed out.</exception>
@@ -28,7 +28,7 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
     {
         (List<WaitEdge> edges, bool isTruncated) = await ReadEdgesAsync(isWanted, cancellationToken);
         var deadlocks = new List<IReadOnlyList<string>>();
-        foreach (IReadOnlyList<WaitEdge> deadlock in new DeadlockSearch(WaitEdge.WithoutOtherThreads(edges)).FindAll())
+        foreach (IReadOnlyList<WaitEdge> deadlock in new CycleSearch(WaitEdge.WithoutOtherThreads(edges)).FindAll())
         {
             if (await IsStillPresentAsync(deadlock, cancellationToken))
             {

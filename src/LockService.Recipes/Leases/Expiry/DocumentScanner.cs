@@ -24,18 +24,18 @@ internal sealed class DocumentScanner(
 
     public async Task ScanAsync(IEnumerable<string> nodes, SweepErrors errors, CancellationToken cancellationToken)
     {
-        DocumentDirectory<LeaseDocument?, bool> directory = leaseStore.Of(kind).Documents;
+        DocumentRepository<LeaseDocument?, bool> repository = leaseStore.Of(kind).Documents;
         IReadOnlySet<string>? sessions = null;
-        await foreach (var batch in directory.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
+        await foreach (var batch in repository.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
         {
             (string Path, LeaseDocument Document)[] current =
             [
-                .. batch.Select(entry => (directory.PathOf(entry.Name), entry.Document.Content!)),
+                .. batch.Select(entry => (repository.PathOf(entry.Name), entry.Document.Content!)),
             ];
             IEnumerable<string> leases = current.SelectMany(entry =>
                 ExpiringChildren(entry.Document).Select(node => $"{entry.Path}/{node}")
             );
-            await znodes.ObserveAsync(leases, repairsMissing: true, cancellationToken);
+            await znodes.StartTrackingAsync(leases, repairsMissing: true, cancellationToken);
             foreach ((string path, LeaseDocument document) in current.Where(entry => entry.Document.Waiters.Length > 0))
             {
                 if (sessions is null)
@@ -56,6 +56,6 @@ internal sealed class DocumentScanner(
     private static IEnumerable<string> ExpiringChildren(LeaseDocument document)
     {
         IEnumerable<string> leases = document.Holders.Select(holder => holder.Node);
-        return document.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
+        return document.Placeholder is { } placeholder && PlaceholderZnode.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
     }
 }

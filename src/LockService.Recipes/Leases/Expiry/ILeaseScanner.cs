@@ -3,7 +3,7 @@ using LockService.Store.Sweeping;
 
 namespace LockService.Recipes.Leases.Expiry;
 
-/// <summary>Finds the leases of one kind for the <see cref="LeaseSweep"/>.</summary>
+/// <summary>Finds the leases of one kind for the <see cref="OrphanSweep"/>.</summary>
 internal interface ILeaseScanner
 {
     LeaseKind Kind { get; }

@@ -30,10 +30,10 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
     /// <returns>The result for each lease, in the given order; null if the lease does not exist.</returns>
     /// <exception cref="StoreUnavailableException">No lease was changed.</exception>
     /// <exception cref="OutcomeUnknownException">Some of the leases may have been changed.</exception>
-    internal async Task<T?[]> ServeAsync<T>(IReadOnlyList<string> leaseIds, Func<SeenLease, Task<T?>> serve, Deadline deadline)
+    internal async Task<T?[]> ServeAsync<T>(IReadOnlyList<string> leaseIds, Func<VersionedLease, Task<T?>> serve, Deadline deadline)
         where T : class
     {
-        Dictionary<string, SeenLease> current = await FindAsync(leaseIds, deadline);
+        Dictionary<string, VersionedLease> current = await FindAsync(leaseIds, deadline);
         var failures = new ConcurrentQueue<CoordinationException>();
         using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
         T?[] served = await Task.WhenAll(leaseIds.Select(ServeOneAsync));
@@ -51,7 +51,7 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
 
         async Task<T?> ServeOneAsync(string leaseId)
         {
-            if (!current.TryGetValue(leaseId, out SeenLease? lease))
+            if (!current.TryGetValue(leaseId, out VersionedLease? lease))
             {
                 return null;
             }
@@ -68,7 +68,7 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
                     _inFlight.Reader.TryRead(out _);
                 }
             }
-            catch (WrongKindException)
+            catch (UnreadableDataException)
             {
                 // No retry can succeed, so report the lease as lost instead of failing the whole batch.
                 return null;
@@ -93,12 +93,12 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
         }
     }
 
-    private async Task<Dictionary<string, SeenLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
+    private async Task<Dictionary<string, VersionedLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
     {
-        Lease[] known = [.. leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>()];
-        SeenLease?[][] seen = await Task.WhenAll(
+        LeaseId[] known = [.. leaseIds.Select(id => LeaseId.Parse(options.Root, id)).OfType<LeaseId>()];
+        VersionedLease?[][] seen = await Task.WhenAll(
             known.Chunk(ReadAtOnce).Select(chunk => leaseReader.FindAsync(chunk, deadline, skipsUnreadable: true))
         );
-        return seen.SelectMany(chunk => chunk).OfType<SeenLease>().ToDictionary(found => found.Lease.Id);
+        return seen.SelectMany(chunk => chunk).OfType<VersionedLease>().ToDictionary(found => found.Id.Text);
     }
 }

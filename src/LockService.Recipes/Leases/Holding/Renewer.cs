@@ -26,7 +26,7 @@ namespace LockService.Recipes.Leases.Holding;
 internal sealed class Renewer(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     TransactionRunner transactions,
     SharedClock sharedClock,
     TimeProvider clock
@@ -39,28 +39,32 @@ internal sealed class Renewer(
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
 
     /// <returns>Null if the lease has ended or reached its maximum hold time, or if an extra operation failed.</returns>
-    internal Task<LeaseGrant?> RenewAsync(Lease lease, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
-        RunAsync(NewRenewal(lease, terms), deadline, cancellationToken);
+    internal Task<LeaseGrant?> RenewAsync(LeaseId leaseId, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
+        RunAsync(NewRenewal(leaseId, terms), deadline, cancellationToken);
 
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
-    internal Task<LeaseGrant?> RenewSeenAsync(SeenLease seen, RenewTerms terms, Deadline deadline, CancellationToken cancellationToken) =>
-        RunAsync(NewRenewal(seen.Lease, terms, seen), deadline, cancellationToken);
+    internal Task<LeaseGrant?> RenewSeenAsync(
+        VersionedLease versioned,
+        RenewTerms terms,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) => RunAsync(NewRenewal(versioned.Id, terms, versioned), deadline, cancellationToken);
 
     /// <summary>Renews a lease, and changes its resource's document in the same transaction.</summary>
     /// <inheritdoc cref="RenewAsync" path="/returns"/>
     internal Task<LeaseGrant?> RenewWithDocumentChangeAsync(
-        Lease lease,
+        LeaseId leaseId,
         RenewTerms terms,
         Func<LeaseDocument, LeaseDocument> change,
         Deadline deadline
     )
     {
-        DocumentParticipant<LeaseDocument?, bool> document = EnlistDocument(lease);
+        DocumentParticipant<LeaseDocument?, bool> document = EnlistDocument(leaseId);
 
         // A write from cached state may first pause for another instance's turn, and that pause would count against the lease's TTL.
         document.IgnoresCache = true;
-        return RunWithDocumentAsync(NewRenewal(lease, terms), document, change, deadline, CancellationToken.None);
+        return RunWithDocumentAsync(NewRenewal(leaseId, terms), document, change, deadline, CancellationToken.None);
     }
 
     /// <summary>
@@ -69,11 +73,11 @@ internal sealed class Renewer(
     internal Task<LeaseGrant?> ReplayAsync(string root, StoredOutcome outcome, TimeSpan waited, Deadline deadline)
     {
         var terms = new RenewTerms(Ttl: null, waited);
-        return RenewAsync(Lease.FromOutcome(root, outcome.Json), terms, deadline, CancellationToken.None);
+        return RenewAsync(LeaseId.FromOutcome(root, outcome.Json), terms, deadline, CancellationToken.None);
     }
 
-    private Renewal NewRenewal(Lease lease, RenewTerms terms, SeenLease? seen = null) =>
-        new(this, leaseReader, leaseTable, lease, terms) { ArrivedAt = clock.GetTimestamp(), Seen = seen };
+    private Renewal NewRenewal(LeaseId leaseId, RenewTerms terms, VersionedLease? versioned = null) =>
+        new(this, leaseReader, expiryTable, leaseId, terms) { ArrivedAt = clock.GetTimestamp(), Versioned = versioned };
 
     private async Task<LeaseGrant?> RunAsync(Renewal renewal, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -96,8 +100,8 @@ internal sealed class Renewer(
         return await RunWithDocumentAsync(renewal, EnlistDocument(renewal.Lease), document => document, deadline, cancellationToken);
     }
 
-    private DocumentParticipant<LeaseDocument?, bool> EnlistDocument(Lease lease) =>
-        leaseStore.Of(lease.Resource.Kind).Documents.Enlist(lease.Resource.Name);
+    private DocumentParticipant<LeaseDocument?, bool> EnlistDocument(LeaseId leaseId) =>
+        leaseStore.Of(leaseId.Resource.Kind).Documents.Enlist(leaseId.Resource.Name);
 
     /// <summary>Renews the lease, applies the change to the document, and raises the TTL that the document lists if necessary.</summary>
     private async Task<LeaseGrant?> RunWithDocumentAsync(
@@ -130,14 +134,14 @@ internal sealed class Renewer(
     /// age, and an instance adds the time that passes on its own clock. All of these are lower bounds, and the highest one counts.
     /// </remarks>
     /// <returns>The record to write and the TTL for the response; null if the lease cannot be renewed.</returns>
-    private (LeaseRecord Record, TimeSpan Granted)? Prolong(SeenLease seen, RenewTerms terms)
+    private (LeaseRecord Record, TimeSpan Granted)? Prolong(VersionedLease versioned, RenewTerms terms)
     {
-        (Lease lease, int version, (LeaseRecord before, _)) = seen;
+        (LeaseId leaseId, int version, (LeaseRecord before, _)) = versioned;
         bool limited = before.MaxHoldMs > 0;
         long wantedMs = (long)terms.Ttl.GetValueOrDefault().TotalMilliseconds;
         long ttlMs = Math.Max(before.TtlMs, limited ? Math.Min(wantedMs, before.MaxHoldMs) : wantedMs);
         var ttl = TimeSpan.FromMilliseconds(ttlMs);
-        TimeSpan age = limited ? AgeOf(lease, before) : TimeSpan.Zero;
+        TimeSpan age = limited ? AgeOf(leaseId, before) : TimeSpan.Zero;
         TimeSpan left = limited ? TimeSpan.FromMilliseconds(before.MaxHoldMs) - age : ttl;
         // Reject the renewal if the maximum hold time is used up, or if the znode's version would overflow. Expiry tracking takes the
         // highest version to be the latest, so it would ignore a negative version, and the lease would never expire.
@@ -149,8 +153,8 @@ internal sealed class Renewer(
         // Find out how much time the client may already have been promised. Another instance may have underestimated the lease's age, and
         // told the client that the lease lasts beyond its maximum hold time. The client relies on that response, so the maximum hold time
         // must not shorten the time that the lease has left now.
-        bool isCountedDown = limited && leaseTable.Known(lease.Path)?.Version == version;
-        TimeSpan promised = isCountedDown ? leaseTable.Remaining(lease.Path) ?? before.Lease : before.Lease;
+        bool isCountedDown = limited && expiryTable.Known(leaseId.Path)?.Version == version;
+        TimeSpan promised = isCountedDown ? expiryTable.Remaining(leaseId.Path) ?? before.Duration : before.Duration;
         TimeSpan granted = ttl < left ? ttl : left;
         long lastingMs = (long)Math.Ceiling(Longer(granted, promised).TotalMilliseconds);
         long heldMs = (long)Math.Ceiling(age.TotalMilliseconds);
@@ -164,22 +168,28 @@ internal sealed class Renewer(
         return (renewed, granted);
     }
 
-    private TimeSpan AgeOf(Lease lease, LeaseRecord held)
+    private TimeSpan AgeOf(LeaseId leaseId, LeaseRecord held)
     {
         var shared = TimeSpan.FromMilliseconds(held.HeldFrom == 0 ? 0 : sharedClock.Now - held.HeldFrom);
-        return Longer(shared, Longer(held.Age, leaseTable.Age(lease.Path) ?? TimeSpan.Zero));
+        return Longer(shared, Longer(held.Age, expiryTable.Age(leaseId.Path) ?? TimeSpan.Zero));
     }
 
-    private PreparedRenewal? Prepare(SeenLease seen, RenewTerms terms, long arrivedAt)
+    private PreparedRenewal? Prepare(VersionedLease versioned, RenewTerms terms, long arrivedAt)
     {
-        (Lease lease, int version, HeldLease held) = seen;
-        if (Prolong(seen, terms) is not var (renewed, ttl))
+        (LeaseId leaseId, int version, RecordWithToken held) = versioned;
+        if (Prolong(versioned, terms) is not var (renewed, ttl))
         {
             return null;
         }
 
-        LeaseGrant grant = lease.ToGrant(renewed, held.Token, ttl, terms.Waited, clock.GetUtcNow() + ttl - clock.GetElapsedTime(arrivedAt));
-        bool raisesListedTtl = renewed.TtlMs > held.Record.TtlMs && leaseStore.Find(lease.Resource.Kind) is not null;
+        LeaseGrant grant = leaseId.ToGrant(
+            renewed,
+            held.Token,
+            ttl,
+            terms.Waited,
+            clock.GetUtcNow() + ttl - clock.GetElapsedTime(arrivedAt)
+        );
+        bool raisesListedTtl = renewed.TtlMs > held.Record.TtlMs && leaseStore.Find(leaseId.Resource.Kind) is not null;
         return new PreparedRenewal(version, held with { Record = renewed }, grant, raisesListedTtl);
     }
 
@@ -191,7 +201,7 @@ internal sealed class Renewer(
         }
 
         PreparedRenewal written = renewal.Prepared!;
-        leaseTable.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
+        expiryTable.Track(renewal.Lease.Path, written.ExpectedVersion + 1, written.Held);
 
         // The client counts the TTL from when it sent the request. After a slow renewal, little of the TTL would be left when the response
         // arrives, so make the client renew again instead of reporting success.
@@ -206,33 +216,33 @@ internal sealed class Renewer(
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     /// <summary>The write of one lease's znode, as a participant of a transaction.</summary>
-    private sealed class Renewal(Renewer renewer, LeaseReader leaseReader, LeaseTable leaseTable, Lease lease, RenewTerms terms)
-        : TransactionParticipant(lease.Resource.Path)
+    private sealed class Renewal(Renewer renewer, LeaseReader leaseReader, LeaseExpiryTable expiryTable, LeaseId leaseId, RenewTerms terms)
+        : TransactionParticipant(leaseId.Resource.Path)
     {
-        internal Lease Lease => lease;
+        internal LeaseId Lease => leaseId;
 
         internal required long ArrivedAt { get; init; }
 
         /// <summary>The lease as the caller has just read it; null to use this instance's cache.</summary>
-        internal SeenLease? Seen { get; init; }
+        internal VersionedLease? Versioned { get; init; }
 
         /// <summary>The write of the current attempt; null if the lease has ended or cannot be renewed.</summary>
         internal PreparedRenewal? Prepared { get; private set; }
 
-        internal override IReadOnlyList<string> Nodes { get; } = [lease.Path];
+        internal override IReadOnlyList<string> Nodes { get; } = [leaseId.Path];
 
         /// <summary>A renewal fails if it takes more than half of the TTL, so it retries conflicts without sleeping.</summary>
         internal override bool MayBackOff => false;
 
         internal override bool TryLoadCached()
         {
-            if (Seen is not null)
+            if (Versioned is not null)
             {
-                Prepared = renewer.Prepare(Seen, terms, ArrivedAt);
+                Prepared = renewer.Prepare(Versioned, terms, ArrivedAt);
             }
-            else if (leaseTable.Known(lease.Path) is (var version, HeldLease held))
+            else if (expiryTable.Known(leaseId.Path) is (var version, RecordWithToken held))
             {
-                Prepared = renewer.Prepare(new SeenLease(lease, version, held), terms, ArrivedAt);
+                Prepared = renewer.Prepare(new VersionedLease(leaseId, version, held), terms, ArrivedAt);
             }
 
             return Prepared is not null;
@@ -242,20 +252,20 @@ internal sealed class Renewer(
         {
             if (nodes[0] is null)
             {
-                leaseTable.Forget(lease.Path);
+                expiryTable.Forget(leaseId.Path);
             }
 
-            SeenLease? seen = leaseReader.Interpret(lease, nodes[0]);
-            Prepared = seen is null ? null : renewer.Prepare(seen, terms, ArrivedAt);
+            VersionedLease? versioned = leaseReader.ParseAndTrack(leaseId, nodes[0]);
+            Prepared = versioned is null ? null : renewer.Prepare(versioned, terms, ArrivedAt);
             return Task.CompletedTask;
         }
 
         internal override void AddTo(AtomicWrite write)
         {
-            (int version, HeldLease held, _, _) = Prepared!;
+            (int version, RecordWithToken held, _, _) = Prepared!;
             using (write.ChargeTo(held.Record.Account, QuotaClass.Exempt))
             {
-                write.SetData(lease.Path, held.Record.ToBytes(), version);
+                write.SetData(leaseId.Path, held.Record.ToBytes(), version);
             }
 
             terms.ExtraOperations?.Invoke(write);
@@ -268,7 +278,7 @@ internal sealed class Renewer(
     /// <param name="RaisesListedTtl">
     /// Whether the TTL increases, so that the write must also update <see cref="Holder.TtlMs"/>.
     /// </param>
-    private sealed record PreparedRenewal(int ExpectedVersion, HeldLease Held, LeaseGrant Grant, bool RaisesListedTtl);
+    private sealed record PreparedRenewal(int ExpectedVersion, RecordWithToken Held, LeaseGrant Grant, bool RaisesListedTtl);
 }
 
 /// <summary>The parameters of a renewal.</summary>
@@ -283,9 +293,9 @@ internal readonly record struct RenewTerms(TimeSpan? Ttl, TimeSpan Waited = defa
     internal Action<AtomicWrite>? ExtraOperations { get; init; }
 
     /// <summary>Adds the idempotency record, if any, of a request that does more than renew the lease.</summary>
-    internal RenewTerms WithRecord(IdempotencyRecord? record, Lease lease) =>
+    internal RenewTerms WithRecord(IdempotencyRecord? record, LeaseId leaseId) =>
         this with
         {
-            ExtraOperations = ExtraOperations + (write => record?.AddTo(write, Lease.ToOutcome(lease.Id))),
+            ExtraOperations = ExtraOperations + (write => record?.AddTo(write, LeaseId.ToOutcome(leaseId.Text))),
         };
 }

@@ -4,8 +4,8 @@ using LockService.Store;
 namespace LockService.Recipes.Leases.Model;
 
 /// <summary>
-/// An entry in <see cref="LeaseDocument.Holders"/>. It is either a client's lease or a <em>delay</em>: an entry that no client holds, and that
-/// keeps the lock unavailable for a while after a lease has ended (<see cref="IsDelay"/>).
+/// An entry in <see cref="LeaseDocument.Holders"/>. It is either a client's lease or a <em>delay</em>: an entry that no client holds, and
+/// that keeps the lock unavailable for a while after a lease has ended (<see cref="IsDelay"/>).
 /// </summary>
 /// <param name="Node">The name of the lease's znode.</param>
 /// <param name="Owner">The holder's display name.</param>
@@ -49,7 +49,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>The waiter to which the pending write grants this lease; null for an existing holder.</summary>
     [JsonIgnore]
-    internal Waiter? Grant { get; init; }
+    internal Waiter? GrantedTo { get; init; }
 
     /// <summary>The content of the znode that the pending write creates for a lock delay.</summary>
     [JsonIgnore]
@@ -57,7 +57,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>Whether the pending write adds this entry, so that its commit will still change it.</summary>
     [JsonIgnore]
-    internal bool IsPending => Token == 0 || Grant is not null || Record is not null;
+    internal bool IsPending => Token == 0 || GrantedTo is not null || Record is not null;
 
     /// <summary>The approximate size in the document's znode.</summary>
     [JsonIgnore]
@@ -74,7 +74,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             TtlMs = waiter.Lease.TtlMs,
             DelayMs = waiter.Lease.DelayMs,
             Account = waiter.Lease.DelayMs > 0 ? waiter.Lease.Account : null,
-            Grant = waiter,
+            GrantedTo = waiter,
         };
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 /// <param name="Node">The name of the lease's znode.</param>
 /// <param name="Reason">Expired or revoked; null for a release by the holder.</param>
 /// <param name="Version">The expected version of the lease's znode, or -1 for any.</param>
-internal sealed record LeaseEnd(string Node, LeaseEventType? Reason = null, int Version = -1)
+internal sealed record HolderRemoval(string Node, LeaseEventType? Reason = null, int Version = -1)
 {
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }

@@ -13,7 +13,7 @@ namespace LockService.Recipes.Leases.Model;
 /// <param name="RemovedPlaceholder">The placeholder to delete, or null.</param>
 /// <param name="NewPlaceholder">The placeholder to create, or null.</param>
 internal sealed record LeaseDiff(
-    List<(Holder Holder, LeaseEnd End)> Ended,
+    List<(Holder Holder, HolderRemoval Removal)> Ended,
     Holder[] NewHolders,
     Waiter[] NewWaiters,
     Waiter[] DroppedWaiters,
@@ -24,14 +24,14 @@ internal sealed record LeaseDiff(
     /// <summary>Compares the stored document with that of the pending write. This is a pure function.</summary>
     internal static LeaseDiff Between(LeaseDocument before, LeaseDocument after)
     {
-        List<(Holder, LeaseEnd)> ended = [];
-        foreach (LeaseEnd end in after.EndedLeases)
+        List<(Holder, HolderRemoval)> ended = [];
+        foreach (HolderRemoval removal in after.HolderRemovals)
         {
-            if (before.HolderOf(end.Node) is { } holder)
+            if (before.HolderOf(removal.Node) is { } holder)
             {
                 // A force-release in the same write may already have ended the delay that follows the lease.
-                bool hasDelayEnded = end.Delay is { } delay && after.HolderOf(delay.Node) is null;
-                ended.Add((holder, hasDelayEnded ? end with { Delay = null } : end));
+                bool hasDelayEnded = removal.Delay is { } delay && after.HolderOf(delay.Node) is null;
+                ended.Add((holder, hasDelayEnded ? removal with { Delay = null } : removal));
             }
         }
 

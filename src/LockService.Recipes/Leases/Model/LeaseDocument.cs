@@ -10,14 +10,14 @@ namespace LockService.Recipes.Leases.Model;
 /// </summary>
 /// <remarks>
 /// <para>
-/// <see cref="Advance"/> is the only rule for who is next: a waiter is granted its lease if it is compatible with the holders and no waiter
-/// ahead of it is blocked. For example, a new reader waits behind a waiting writer although it could share the lock with the current
-/// readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. A waiter is paused
+/// <see cref="GrantToNextWaiters"/> is the only rule for who is next: a waiter is granted its lease if it is compatible with the holders
+/// and no waiter ahead of it is blocked. For example, a new reader waits behind a waiting writer although it could share the lock with the
+/// current readers, so readers cannot starve a writer. Likewise, small semaphore requests cannot starve a large one. A waiter is paused
 /// (<see cref="Waiter.IsPaused"/>) while its client is disconnected or unresponsive. Paused waiters are skipped and keep their positions.
 /// </para>
 /// <para>
-/// The other methods grant nothing. Each change is followed by <see cref="Advance"/> before it is stored, so the write that ends a lease
-/// also grants the next one.
+/// The other methods grant nothing. Each change is followed by <see cref="GrantToNextWaiters"/> before it is stored, so the write that ends
+/// a lease also grants the next one.
 /// </para>
 /// <para>
 /// Invariant: an exclusive lease has no other lease beside it. A semaphore's grants never exceed its limit, although lowering the limit can
@@ -92,7 +92,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
     /// <summary>The leases that the pending write ends.</summary>
     [JsonIgnore]
-    internal LeaseEnd[] EndedLeases { get; init; } = [];
+    internal HolderRemoval[] HolderRemovals { get; init; } = [];
 
     /// <summary>
     /// The waiters that the pending write removes without granting them a lease, and that must be notified of it. They are listed
@@ -114,17 +114,18 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
     /// <summary>The permits in use.</summary>
     [JsonIgnore]
-    internal int Held => Holders.Sum(holder => holder.Permits);
+    internal int HeldPermits => Holders.Sum(holder => holder.Permits);
 
     /// <summary>Whether the pending write grants a lease although the holders would then exclude each other.</summary>
     [JsonIgnore]
     internal bool GrantsConflictingLease =>
-        Array.Exists(Holders, holder => holder.Grant is not null)
+        Array.Exists(Holders, holder => holder.GrantedTo is not null)
         && Array.Exists(Holders, holder => holder is { IsDelay: false, Permits: 0, Mode: LockMode.Exclusive })
         && Holders.Count(holder => !holder.IsDelay) > 1;
 
     /// <summary>The used fraction of the capacity for waiters, by count or by size.</summary>
-    private double Filling => Math.Max((double)Waiters.Length / MaxWaiters, (double)Waiters.Sum(static waiter => waiter.Bytes) / MaxBytes);
+    private double WaiterCapacityUsed =>
+        Math.Max((double)Waiters.Length / MaxWaiters, (double)Waiters.Sum(static waiter => waiter.Bytes) / MaxBytes);
 
     /// <summary>Whether the pending write can take no further grant, so that more waiters may be eligible after it.</summary>
     [JsonIgnore]
@@ -132,8 +133,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     {
         get
         {
-            Holder[] granted = Array.FindAll(Holders, static holder => holder.Grant is not null);
-            return granted.Length >= MaxGrants || granted.Sum(static holder => holder.Grant!.Bytes) >= MaxSideEffectBytes;
+            Holder[] granted = Array.FindAll(Holders, static holder => holder.GrantedTo is not null);
+            return granted.Length >= MaxGrants || granted.Sum(static holder => holder.GrantedTo!.Bytes) >= MaxSideEffectBytes;
         }
     }
 
@@ -146,7 +147,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// The rule for who is next: skips paused waiters, grants a lease while the next waiter fits, and stops at the first that does not.
     /// Returns the same object if nothing is granted.
     /// </summary>
-    internal LeaseDocument Advance()
+    internal LeaseDocument GrantToNextWaiters()
     {
         LeaseDocument document = this;
         while (document.NextWaiter() is { } next && document.Fits(next) && !document.MustWaitForNextWrite(next))
@@ -169,7 +170,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
         return waiter.Lease switch
         {
-            { Permits: > 0 and var permits } => Held + permits <= (Limit?.Permits ?? 0),
+            { Permits: > 0 and var permits } => HeldPermits + permits <= (Limit?.Permits ?? 0),
             { Mode: LockMode.Shared } => Array.TrueForAll(Holders, holder => holder.Mode == LockMode.Shared),
             _ => Holders.Length == 0,
         };
@@ -183,7 +184,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// idempotency record.
     /// </summary>
     private LeaseDocument Grant(Waiter waiter) =>
-        Leave(waiter.Node).Drop(waiter.HasSameKeyAs) with
+        RemoveWaiter(waiter.Node).DropWaiters(waiter.HasSameKeyAs) with
         {
             Holders = [.. Holders, Holder.Of(waiter)],
         };
@@ -196,7 +197,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// False if the semaphore does not exist and the request names no limit, if its limit differs from <paramref name="wanted"/>, or if the
     /// request asks for more permits than the limit.
     /// </returns>
-    internal static bool TryPrepare(ref LeaseDocument document, int permits, int? wanted)
+    internal static bool TryApplyLimit(ref LeaseDocument document, int permits, int? wanted)
     {
         if (document.Limit is null && wanted is { } first)
         {
@@ -211,11 +212,11 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// attempt. It can also arrive before the earlier attempt is known to be disconnected, and may then exceed the limit by 25 %.
     /// </summary>
     internal bool HasRoomFor(Waiter newcomer) =>
-        OriginalOf(newcomer) switch
+        EarlierAttemptOf(newcomer) switch
         {
-            null => Filling < 1,
+            null => WaiterCapacityUsed < 1,
             { IsPaused: true } => true,
-            _ => Filling < 1.25,
+            _ => WaiterCapacityUsed < 1.25,
         };
 
     /// <summary>
@@ -223,15 +224,15 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// goes directly before an active one. So the retry does not depend on the earlier attempt's instance, which may be frozen or cut off.
     /// An active attempt stays, because requests can arrive out of order, and it may be the one that the client is waiting for.
     /// </summary>
-    internal LeaseDocument Enter(Waiter newcomer)
+    internal LeaseDocument AddWaiter(Waiter newcomer)
     {
-        if (newcomer.Key is not null && Array.Exists(Holders, holder => holder.Grant?.HasSameKeyAs(newcomer) == true))
+        if (newcomer.Key is not null && Array.Exists(Holders, holder => holder.GrantedTo?.HasSameKeyAs(newcomer) == true))
         {
             // The same write grants the original request and creates its idempotency record, so the retry will replay that record.
             return this with { Dropped = [.. Dropped, newcomer.Node] };
         }
 
-        if (OriginalOf(newcomer) is not { } original)
+        if (EarlierAttemptOf(newcomer) is not { } original)
         {
             return this with { Waiters = [.. Waiters, newcomer] };
         }
@@ -243,14 +244,14 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>Removes a waiter, if it is listed. Does not grant leases to the waiters behind it.</summary>
-    internal LeaseDocument Leave(string node)
+    internal LeaseDocument RemoveWaiter(string node)
     {
         int position = IndexOf(node);
         return position < 0 ? this : this with { Waiters = [.. Waiters.AsSpan(0, position), .. Waiters.AsSpan(position + 1)] };
     }
 
     /// <summary>Replaces a waiter in its position. Does nothing if it is not listed.</summary>
-    internal LeaseDocument Update(string node, Func<Waiter, Waiter> change)
+    internal LeaseDocument UpdateWaiter(string node, Func<Waiter, Waiter> change)
     {
         int position = IndexOf(node);
         if (position < 0)
@@ -265,12 +266,12 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>
-    /// Removes a holder, if it exists, and puts <see cref="LeaseEnd.Delay"/> in its place if that is set. Does not grant
-    /// the next lease; call <see cref="Advance"/> for that.
+    /// Removes a holder, if it exists, and puts <see cref="HolderRemoval.Delay"/> in its place if that is set. Does not grant
+    /// the next lease; call <see cref="GrantToNextWaiters"/> for that.
     /// </summary>
-    internal LeaseDocument End(LeaseEnd end)
+    internal LeaseDocument RemoveHolder(HolderRemoval removal)
     {
-        if (end.IsRejected || HolderOf(end.Node) is not { } holder)
+        if (removal.IsRejected || HolderOf(removal.Node) is not { } holder)
         {
             return this;
         }
@@ -278,8 +279,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         IEnumerable<Holder> left = Holders.Where(other => !ReferenceEquals(other, holder));
         return this with
         {
-            Holders = end.Delay is { } delay ? [.. left, delay] : [.. left],
-            EndedLeases = [.. EndedLeases, end],
+            Holders = removal.Delay is { } delay ? [.. left, delay] : [.. left],
+            HolderRemovals = [.. HolderRemovals, removal],
             Value = null,
         };
     }
@@ -288,15 +289,16 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// Pauses or resumes a waiter (<see cref="Waiter.IsPaused"/>). If a retry already has its position, the waiter is removed instead of
     /// being paused.
     /// </summary>
-    internal LeaseDocument Pause(string node, bool isPaused)
+    internal LeaseDocument SetPaused(string node, bool isPaused)
     {
-        bool isSuperseded = isPaused && WaiterOf(node) is { } own && OriginalOf(own) is { IsPaused: false } first && first.Node != node;
+        bool isSuperseded =
+            isPaused && WaiterOf(node) is { } own && EarlierAttemptOf(own) is { IsPaused: false } first && first.Node != node;
         if (isSuperseded)
         {
-            return Leave(node);
+            return RemoveWaiter(node);
         }
 
-        return Update(node, waiter => waiter.IsPaused == isPaused ? waiter : waiter with { IsPaused = isPaused });
+        return UpdateWaiter(node, waiter => waiter.IsPaused == isPaused ? waiter : waiter with { IsPaused = isPaused });
     }
 
     /// <summary>
@@ -309,7 +311,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// Pauses and resumes as many waiters as fit into the pending write, and leaves the rest in <see cref="UnsavedPauses"/>. Returns the
     /// same object if nothing changes.
     /// </summary>
-    internal LeaseDocument PauseAll(Func<Waiter, bool> isPaused)
+    internal LeaseDocument UpdatePauses(Func<Waiter, bool> isPaused)
     {
         Waiter[]? waiters = null;
         List<string> unsaved = [];
@@ -352,7 +354,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         bool hasNewHolders = Array.Exists(Holders, holder => holder.IsPending);
         return this with
         {
-            EndedLeases = [],
+            HolderRemovals = [],
             Dropped = [],
             HasUnsavedRemovals = false,
             UnsavedPauses = null,
@@ -370,7 +372,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             return holder with
             {
                 Token = holder.Token == 0 ? zxid : holder.Token,
-                Grant = null,
+                GrantedTo = null,
                 Record = null,
             };
         }
@@ -385,13 +387,13 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
     /// <summary>Sets or removes the limit, and drops the waiters that request more permits than it allows.</summary>
     internal LeaseDocument SetLimit(PermitLimit? limit) =>
-        Drop(waiter => waiter.Lease.Permits > (limit?.Permits ?? 0)) with
+        DropWaiters(waiter => waiter.Lease.Permits > (limit?.Permits ?? 0)) with
         {
             Limit = limit,
         };
 
     /// <summary>The first waiter whose position a retry may take over; null if there is none.</summary>
-    internal Waiter? OriginalOf(Waiter retry) => retry.Key is null ? null : Array.Find(Waiters, retry.HasSameKeyAs);
+    internal Waiter? EarlierAttemptOf(Waiter retry) => retry.Key is null ? null : Array.Find(Waiters, retry.HasSameKeyAs);
 
     internal Waiter? WaiterOf(string node) => Array.Find(Waiters, waiter => waiter.Node == node);
 
@@ -409,7 +411,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>Removes waiters, and records them in <see cref="Dropped"/> so that they are notified.</summary>
-    internal LeaseDocument Drop(Func<Waiter, bool> isDropped) =>
+    internal LeaseDocument DropWaiters(Func<Waiter, bool> isDropped) =>
         Waiters.Any(isDropped)
             ? this with
             {

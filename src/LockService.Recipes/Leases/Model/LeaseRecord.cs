@@ -74,14 +74,14 @@ internal sealed record LeaseRecord : StoredRecord
 
     /// <summary>How long the lease lasts after this version was written.</summary>
     [JsonIgnore]
-    internal TimeSpan Lease => TimeSpan.FromMilliseconds(TtlMs - CutMs);
+    internal TimeSpan Duration => TimeSpan.FromMilliseconds(TtlMs - CutMs);
 
     [JsonIgnore]
     internal TimeSpan Age => TimeSpan.FromMilliseconds(HeldMs);
 
     /// <summary>Whether this version lasts until the maximum hold time.</summary>
     [JsonIgnore]
-    internal bool EndsAtMaxHold => MaxHoldMs > 0 && Age + Lease >= TimeSpan.FromMilliseconds(MaxHoldMs);
+    internal bool EndsAtMaxHold => MaxHoldMs > 0 && Age + Duration >= TimeSpan.FromMilliseconds(MaxHoldMs);
 
     internal byte[] ToBytes() => StoredJson.Serialize(this, LeaseRecordJson.Default.LeaseRecord);
 
@@ -89,24 +89,24 @@ internal sealed record LeaseRecord : StoredRecord
     internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
 
     /// <summary>Parses a znode's data for a request that depends on the lease.</summary>
-    /// <exception cref="WrongKindException">The data is not a lease record.</exception>
+    /// <exception cref="UnreadableDataException">The data is not a lease record.</exception>
     internal static LeaseRecord ParseOrThrow(ReadOnlyMemory<byte> data) => Parse(data) ?? throw Unreadable();
 
-    internal static WrongKindException Unreadable() => WrongKindException.UnreadableRecord("a lease");
+    internal static UnreadableDataException Unreadable() => UnreadableDataException.UnreadableRecord("a lease");
 
     /// <summary>The paths of all znodes of the lease, starting with its own. They are created and deleted atomically.</summary>
     internal IReadOnlyList<string> NodesOf(string path) =>
-        MemberNode is null ? [path] : [path, $"{LeaseResource.PathOf(path)}/{MemberNode}"];
+        MemberNode is null ? [path] : [path, $"{LeaseResource.ParentOf(path)}/{MemberNode}"];
 }
 
 /// <summary>A lease's record and its fencing token. The instance caches this, so that a renewal need not read the lease's znode.</summary>
-internal sealed record HeldLease(LeaseRecord Record, long Token);
+internal sealed record RecordWithToken(LeaseRecord Record, long Token);
 
 /// <summary>A lease as it was read from ZooKeeper.</summary>
-/// <param name="Lease">The lease's identity.</param>
+/// <param name="Id">The lease's identity.</param>
 /// <param name="Version">The version of its znode.</param>
-/// <param name="Held">Its record and fencing token.</param>
-internal sealed record SeenLease(Lease Lease, int Version, HeldLease Held);
+/// <param name="Content">Its record and fencing token.</param>
+internal sealed record VersionedLease(LeaseId Id, int Version, RecordWithToken Content);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -19,7 +19,7 @@ internal sealed record LeaseRequest
         Options = options;
         Record = record;
         Key = record?.Defer();
-        Lease = new Lease(resource, Lease.NewNode(resource.Kind));
+        LeaseId = new LeaseId(resource, LeaseId.NewNodeName(resource.Kind));
         ArrivedAt = arrivedAt;
         Template = new LeaseRecord
         {
@@ -39,15 +39,15 @@ internal sealed record LeaseRequest
     }
 
     /// <summary>The future lease.</summary>
-    internal Lease Lease { get; }
+    internal LeaseId LeaseId { get; }
 
     /// <summary>The content of the future lease's znode.</summary>
     internal LeaseRecord Template { get; private init; }
 
-    internal LeaseResource Resource => Lease.Resource;
+    internal LeaseResource Resource => LeaseId.Resource;
 
     /// <summary>The name of the future lease's znode, which also identifies the waiter in the document.</summary>
-    internal string Node => Lease.Node;
+    internal string Node => LeaseId.Node;
 
     internal AcquireOptions Options { get; }
 

@@ -15,27 +15,27 @@ internal sealed class LeaseResource(string root, LeaseKind kind, string name)
 
     internal string Path { get; } = $"{root}/{kind.Folder}/{ResourceName.ToNode(name)}";
 
-    internal static string Parent(string root, LeaseKind kind) => $"{root}/{kind.Folder}";
+    internal static string DirectoryOf(string root, LeaseKind kind) => $"{root}/{kind.Folder}";
 
     /// <summary>Returns the resource whose znode has the given path.</summary>
     internal static LeaseResource At(string path)
     {
-        string directory = PathOf(path);
-        return new LeaseResource(PathOf(directory), LeaseKind.All.First(kind => kind.Folder == NameOf(directory)), NameOf(path));
+        string directory = ParentOf(path);
+        return new LeaseResource(ParentOf(directory), LeaseKind.All.First(kind => kind.Folder == NameOf(directory)), NameOf(path));
     }
 
-    internal string Child(string node) => $"{Path}/{node}";
+    internal string ChildPath(string node) => $"{Path}/{node}";
 
     /// <summary>The znodes of the leases and lock delays in a state of this resource.</summary>
-    internal IEnumerable<string> HolderPaths(LeaseDocument document) => document.Holders.Select(holder => Child(holder.Node));
+    internal IEnumerable<string> HolderPaths(LeaseDocument document) => document.Holders.Select(holder => ChildPath(holder.Node));
 
     /// <summary>Returns the parent path, such as the resource of a lease.</summary>
-    internal static string PathOf(string lease) => lease[..lease.LastIndexOf('/')];
+    internal static string ParentOf(string lease) => lease[..lease.LastIndexOf('/')];
 
     /// <summary>Returns the unescaped last segment of a path.</summary>
     internal static string NameOf(string path) => ResourceName.OfNode(path[(path.LastIndexOf('/') + 1)..]);
 
     /// <summary>Creates the parent znode of all resources of this kind, if it is missing.</summary>
-    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
-        NodeTree.EnsureAsync(client, Parent(root, kind), default, cancellationToken);
+    internal Task<bool> EnsureDirectoryAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
+        ZnodeCreator.EnsureAsync(client, DirectoryOf(root, kind), default, cancellationToken);
 }

@@ -4,7 +4,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Model;
 
 /// <summary>
-/// The remaining time of a lease, saved in ZooKeeper so that a restarted instance need not count the full TTL again (<c>LeaseTimes</c>).
+/// The remaining time of a lease, saved in ZooKeeper so that a restarted instance need not count the full TTL again
+/// (<c>RemainingTtlSaver</c>).
 /// </summary>
 /// <param name="Path">The path of the lease's znode.</param>
 /// <param name="Version">The znode version to which the time applies.</param>

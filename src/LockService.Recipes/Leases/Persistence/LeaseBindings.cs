@@ -45,7 +45,9 @@ internal sealed class LeaseBindings(List<Binding> bindings)
     /// <summary>Excludes a child of the lease from the deletion, because another operation of the same transaction deletes it.</summary>
     internal void Exclude(string path) => bindings.RemoveAll(binding => binding.Path == path);
 
-    /// <summary>Moves up to <see cref="MaxKeys"/> keys and slots to another object, so that they can be deleted in a separate write.</summary>
+    /// <summary>
+    /// Moves up to <see cref="MaxKeys"/> keys and slots to another object, so that they can be deleted in a separate write.
+    /// </summary>
     /// <returns>Null if none is left.</returns>
     internal LeaseBindings? Split()
     {
@@ -114,7 +116,7 @@ internal interface IBindingReader
 /// <summary>Reads <see cref="LeaseBindings"/>.</summary>
 internal sealed class LeaseBindingsReader(
     IEnumerable<IBindingReader> readers,
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines
 )
@@ -139,7 +141,7 @@ internal sealed class LeaseBindingsReader(
     internal async Task<LeaseBindings[]> ReadAsync(IReadOnlyList<string> leases, Deadline deadline)
     {
         LeaseBindings[] all = await Task.WhenAll(
-            leases.Select(lease => store.ReadAsync((client, token) => ReadAsync(client, lease, token), deadline))
+            leases.Select(lease => store.RunWithRetriesAsync((client, token) => ReadAsync(client, lease, token), deadline))
         );
         int excess = all.Sum(bound => bound.Bytes) - MaxBytes;
         try

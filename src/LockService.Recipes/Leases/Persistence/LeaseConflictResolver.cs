@@ -10,15 +10,15 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
-/// Prepares the next attempt after ZooKeeper has rejected an operation that <see cref="LeaseNodes"/> added. Thread-safe.
+/// Prepares the next attempt after ZooKeeper has rejected an operation that <see cref="LeaseWriteBuilder"/> added. Thread-safe.
 /// </summary>
 internal sealed class LeaseConflictResolver(
-    LocalWaiters localWaiters,
-    ConflictFindings findings,
+    WaiterMailboxes mailboxes,
+    NextAttemptHints hints,
     LeaseBindingsReader bindings,
     LeaseRepair repair,
     IdempotentRequests idempotency,
-    StoreReader store,
+    StoreClient store,
     CoordinationOptions options
 )
 {
@@ -32,10 +32,10 @@ internal sealed class LeaseConflictResolver(
     )
     {
         string failed = write.Operations[rejection.FailedIndex].Path;
-        string folder = LeaseResource.PathOf(failed);
+        string folder = LeaseResource.ParentOf(failed);
         if (folder == InstanceLiveness.PathOf(options.Root))
         {
-            findings.MarkGone(LeaseResource.NameOf(failed));
+            hints.MarkGone(LeaseResource.NameOf(failed));
         }
         else if (failed.StartsWith(IdempotentRequests.PathOf(options.Root), StringComparison.Ordinal))
         {
@@ -53,14 +53,15 @@ internal sealed class LeaseConflictResolver(
             && (folder == GrantNotices.FolderOf(options.Root) || folder == RevocationNotice.FolderOf(options.Root))
         )
         {
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
+            await store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, folder, default, token), deadline);
         }
         else if (
-            after.EndedLeases.FirstOrDefault(ended => ended.Version >= 0 && ended.Node == LeaseResource.NameOf(failed)) is { } end
+            after.HolderRemovals.FirstOrDefault(removal => removal.Version >= 0 && removal.Node == LeaseResource.NameOf(failed))
+                is { } removal
             && rejection.Error == ErrorCode.BadVersion
         )
         {
-            end.IsRejected = true;
+            removal.IsRejected = true;
         }
         else if (rejection.Error == ErrorCode.NoNode && folder == path)
         {
@@ -73,13 +74,16 @@ internal sealed class LeaseConflictResolver(
             // end of any other lease is a change of its own, which gets a separate write if necessary.
             await Task.WhenAll(
                 after
-                    .EndedLeases.GroupBy(ended => ended.Reason == LeaseEventType.Revoked ? "" : ended.Node, ended => $"{path}/{ended.Node}")
+                    .HolderRemovals.GroupBy(
+                        removal => removal.Reason == LeaseEventType.Revoked ? "" : removal.Node,
+                        removal => $"{path}/{removal.Node}"
+                    )
                     .Select(async together =>
                     {
                         LeaseBindings[] read = await bindings.ReadAsync([.. together], deadline);
                         foreach ((string lease, LeaseBindings bound) in together.Zip(read))
                         {
-                            findings.SetBindings(lease, bound);
+                            hints.SetBindings(lease, bound);
                         }
                     })
             );
@@ -96,14 +100,14 @@ internal sealed class LeaseConflictResolver(
     /// </remarks>
     private async Task DropDuplicatesAsync(LeaseDocument before, LeaseDocument after, string failed, Deadline deadline)
     {
-        Waiter[] keyed = [.. after.Holders.Select(holder => holder.Grant).Concat(after.Waiters).OfType<Waiter>().Where(HasKey)];
+        Waiter[] keyed = [.. after.Holders.Select(holder => holder.GrantedTo).Concat(after.Waiters).OfType<Waiter>().Where(HasKey)];
         if (Array.Find(keyed, request => RecordOf(request) == failed) is { } duplicate)
         {
             Drop(duplicate);
         }
 
         Waiter[] arrivals = Array.FindAll(keyed, request => IsNew(request) && RecordOf(request) != failed);
-        Stat?[] records = await store.ReadAsync(
+        Stat?[] records = await store.RunWithRetriesAsync(
             (client, token) => Task.WhenAll(arrivals.Select(request => client.ExistsAsync(RecordOf(request), token))),
             deadline
         );
@@ -122,7 +126,7 @@ internal sealed class LeaseConflictResolver(
     /// <summary>Removes a request from the next attempt. The request then replays its idempotency record.</summary>
     private void Drop(Waiter duplicate)
     {
-        findings.MarkGone(duplicate.Node);
-        localWaiters.Find(duplicate.Node)?.Notify(WaiterNotification.Dropped);
+        hints.MarkGone(duplicate.Node);
+        mailboxes.Find(duplicate.Node)?.Post(WaiterNotification.Dropped);
     }
 }

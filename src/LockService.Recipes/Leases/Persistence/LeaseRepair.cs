@@ -26,9 +26,9 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </para>
 /// </remarks>
 internal sealed partial class LeaseRepair(
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     LeaseMetrics metrics,
-    StoreReader store,
+    StoreClient store,
     PageReader pages,
     CommitPipelines pipelines,
     InstanceLifetime lifetime,
@@ -47,7 +47,7 @@ internal sealed partial class LeaseRepair(
         while (!isDone)
         {
             ZooKeeperClient session = pipelines.Session;
-            if (await store.ReadAsync((client, token) => FindAsync(client, path, token), deadline) is not { } damage)
+            if (await store.RunWithRetriesAsync((client, token) => FindAsync(client, path, token), deadline) is not { } damage)
             {
                 return;
             }
@@ -59,7 +59,7 @@ internal sealed partial class LeaseRepair(
                 IsExempt = true,
                 OnCommit = written => OnRepaired(path, children, written),
             };
-            write.SetData(LeaseResource.PathOf(path), damage.Directory.Data, damage.Directory.Stat.Version);
+            write.SetData(LeaseResource.ParentOf(path), damage.Directory.Data, damage.Directory.Stat.Version);
             using (write.ChargeTo(damage.Document.Account, QuotaClass.Exempt))
             {
                 LeaseDocument repaired = LeasePages.Arrange(Replace(damage, children), options.PageEntries);
@@ -88,7 +88,7 @@ internal sealed partial class LeaseRepair(
         children
             .Where(child => child.Delay is not null)
             .Aggregate(damage.Document.AsCommitted(damage.Stat.ModifiedZxid), (document, child) =>
-                document.End(new LeaseEnd(child.Node) { Delay = child.Delay })
+                document.RemoveHolder(new HolderRemoval(child.Node) { Delay = child.Delay })
             );
 
     private MissingChild Missing(Holder holder)
@@ -100,9 +100,9 @@ internal sealed partial class LeaseRepair(
     /// <returns>Null if no child is missing.</returns>
     private async Task<Damage?> FindAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
     {
-        ReadBatchResult read = await StoreReader.ReadLatestAsync(
+        ReadBatchResult read = await StoreClient.ReadLatestAsync(
             client,
-            new ReadBatch().GetData(path).GetChildren(path).GetData(LeaseResource.PathOf(path)),
+            new ReadBatch().GetData(path).GetChildren(path).GetData(LeaseResource.ParentOf(path)),
             cancellationToken
         );
 
@@ -123,7 +123,7 @@ internal sealed partial class LeaseRepair(
         List<MissingChild> missing = [.. document.Holders.Where(holder => !present.Contains(holder.Node)).Select(Missing)];
         if (document.Placeholder is { } placeholder && !present.Contains(placeholder))
         {
-            missing.Add(new MissingChild(placeholder, Placeholder.RecordOf(placeholder, lifetime.Id)));
+            missing.Add(new MissingChild(placeholder, PlaceholderZnode.RecordOf(placeholder, lifetime.Id)));
         }
 
         return missing.Count == 0 ? null : new Damage(read.Data(2)!, document, node.Stat, missing);
@@ -132,11 +132,11 @@ internal sealed partial class LeaseRepair(
     private void OnRepaired(string path, MissingChild[] children, CommitResult written)
     {
         Log.Repaired(logger, children.Length, path);
-        metrics.Repaired(path, children.Length);
+        metrics.RecordRepair(path, children.Length);
         foreach (MissingChild child in children)
         {
-            leaseTable.Forget($"{path}/{child.Node}");
-            leaseTable.Track($"{path}/{child.NewNode}", 0, new HeldLease(child.Record, written.Zxid), isCached: false);
+            expiryTable.Forget($"{path}/{child.Node}");
+            expiryTable.Track($"{path}/{child.NewNode}", 0, new RecordWithToken(child.Record, written.Zxid), isCached: false);
         }
     }
 

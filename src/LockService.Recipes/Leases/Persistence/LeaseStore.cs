@@ -5,16 +5,16 @@ using LockService.Store.Idempotency;
 
 namespace LockService.Recipes.Leases.Persistence;
 
-/// <summary>Holds the <see cref="LeaseDirectory"/> of each kind, and reads and changes their documents. Thread-safe.</summary>
+/// <summary>Holds the <see cref="LeaseDocumentReader"/> of each kind, and reads and changes their documents. Thread-safe.</summary>
 internal sealed class LeaseStore
 {
-    private readonly Dictionary<string, LeaseDirectory> _byFolder = [];
+    private readonly Dictionary<string, LeaseDocumentReader> _byFolder = [];
 
-    public LeaseStore(LeasePolicy policy, DocumentDirectories directories, CoordinationOptions options)
+    public LeaseStore(LeaseDocumentPolicy policy, DocumentRepositories repositories, CoordinationOptions options)
     {
         foreach (LeaseKind kind in LeaseKind.WithWaiters)
         {
-            var documents = new DocumentKind<LeaseDocument?, bool>(
+            var documents = new DocumentFormat<LeaseDocument?, bool>(
                 kind.Folder,
                 data => LeaseDocument.Parse(data),
                 document => document!.ToBytes(),
@@ -25,17 +25,17 @@ internal sealed class LeaseStore
                 Policy = policy,
                 ReadAtOnce = 100,
             };
-            _byFolder.Add(kind.Folder, new LeaseDirectory(options.Root, kind, directories.GetOrAdd(documents), policy));
+            _byFolder.Add(kind.Folder, new LeaseDocumentReader(options.Root, kind, repositories.GetOrAdd(documents), policy));
         }
     }
 
     /// <summary>Returns the directory of one of the <see cref="LeaseKind.WithWaiters"/> kinds.</summary>
-    internal LeaseDirectory Of(LeaseKind kind) => _byFolder[kind.Folder];
+    internal LeaseDocumentReader Of(LeaseKind kind) => _byFolder[kind.Folder];
 
     /// <summary>Returns the directory of a kind; null if the kind has no <see cref="LeaseDocument"/>.</summary>
-    internal LeaseDirectory? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
+    internal LeaseDocumentReader? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
 
-    /// <inheritdoc cref="LeaseDirectory.ReadAsync"/>
+    /// <inheritdoc cref="LeaseDocumentReader.ReadAsync"/>
     internal Task<LeaseDocument> ReadAsync(LeaseResource resource, CancellationToken cancellationToken) =>
         Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
 
@@ -97,7 +97,7 @@ internal sealed class LeaseStore
                 return new(false, seen, (decided, seen, seen));
             }
 
-            LeaseDocument withGrants = next.Advance();
+            LeaseDocument withGrants = next.GrantToNextWaiters();
             return new(true, withGrants, (decided, seen, withGrants));
         }
     }

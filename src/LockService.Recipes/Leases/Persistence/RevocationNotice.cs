@@ -23,7 +23,7 @@ internal static class RevocationNotice
 
     /// <summary>Creates the directory if ZooKeeper has rejected a write because the directory is missing.</summary>
     internal static Task CreateFolderIfMissingAsync(
-        StoreReader store,
+        StoreClient store,
         string root,
         AtomicWrite write,
         CommitResult rejection,
@@ -31,12 +31,12 @@ internal static class RevocationNotice
     )
     {
         bool isFolderMissing =
-            rejection.Error == ErrorCode.NoNode && LeaseResource.PathOf(write.Operations[rejection.FailedIndex].Path) == FolderOf(root);
+            rejection.Error == ErrorCode.NoNode && LeaseResource.ParentOf(write.Operations[rejection.FailedIndex].Path) == FolderOf(root);
         if (!isFolderMissing)
         {
             return Task.CompletedTask;
         }
 
-        return store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, FolderOf(root), default, token), deadline);
+        return store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, FolderOf(root), default, token), deadline);
     }
 }

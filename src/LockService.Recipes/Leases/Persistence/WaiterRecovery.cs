@@ -54,7 +54,11 @@ internal sealed class WaiterRecovery(
         if (!lifetime.Stopping.IsCancellationRequested)
         {
             cleanups.Run(() =>
-                leaseStore.ChangeAsync(resource, document => document.Drop(waiter => waiter.Session == session), pipelines.NewDeadline())
+                leaseStore.ChangeAsync(
+                    resource,
+                    document => document.DropWaiters(waiter => waiter.Session == session),
+                    pipelines.NewDeadline()
+                )
             );
         }
     }
@@ -67,9 +71,9 @@ internal sealed class WaiterRecovery(
         }
 
         LeaseDocument next = document
-            .Drop(waiter => waiter.Key is null && deadSessions.Contains(waiter.Session))
-            .PauseAll(waiter => waiter.IsPaused || deadSessions.Contains(waiter.Session))
-            .Advance();
+            .DropWaiters(waiter => waiter.Key is null && deadSessions.Contains(waiter.Session))
+            .UpdatePauses(waiter => waiter.IsPaused || deadSessions.Contains(waiter.Session))
+            .GrantToNextWaiters();
 
         // Two things need a write even if no waiter has changed: a document without a holder gets a new placeholder with a new TTL, and
         // empty pages are deleted.

@@ -17,13 +17,13 @@ namespace LockService.Recipes.Leases.Reading;
 internal sealed class LeaseFeed<TEvent>(
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     LeaseResource resource,
     Func<LeaseEvent, TEvent?> translate
 ) : Feed<TEvent>(resource.Path)
     where TEvent : CoordinationEvent
 {
-    private readonly Dictionary<string, KnownLease> _known = [];
+    private readonly Dictionary<string, FeedEntry> _known = [];
     private readonly Dictionary<string, LeaseEventType> _reasons = [];
     private HashSet<string> _waiting = [];
     private LeaseDocument _document = LeaseDocument.Empty;
@@ -39,13 +39,13 @@ internal sealed class LeaseFeed<TEvent>(
         return (translate(new LeaseEvent(LeaseEventType.Resync, resource.Name) { State = state }), position);
     }
 
-    protected override bool IsWanted(string name) => name.Length == 0 || Lease.IsNode(name);
+    protected override bool IsWanted(string name) => name.Length == 0 || LeaseId.IsNodeName(name);
 
     protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken)
     {
-        if (leaseStore.Find(resource.Kind) is { } directory)
+        if (leaseStore.Find(resource.Kind) is { } reader)
         {
-            _loaded = await directory.LoadAsync(client, resource.Name, node, cancellationToken);
+            _loaded = await reader.LoadAsync(client, resource.Name, node, cancellationToken);
         }
         else
         {
@@ -61,7 +61,7 @@ internal sealed class LeaseFeed<TEvent>(
         _waiting = [.. _document.Waiters.Select(waiter => waiter.Node)];
         foreach ((string name, NodeData node) in nodes)
         {
-            if (Lease.IsNode(name) && LeaseRecord.Parse(node.Data) is { } record)
+            if (LeaseId.IsNodeName(name) && LeaseRecord.Parse(node.Data) is { } record)
             {
                 _known.Add(name, Track(name, node, record));
             }
@@ -77,12 +77,12 @@ internal sealed class LeaseFeed<TEvent>(
         }
         else if (LeaseEndNotice.Parse(name) is (var ended, var reason))
         {
-            if (type == WatchEventType.NodeCreated && Lease.IsNode(ended))
+            if (type == WatchEventType.NodeCreated && LeaseId.IsNodeName(ended))
             {
                 _reasons.TryAdd(ended, reason);
             }
         }
-        else if (Lease.IsNode(name))
+        else if (LeaseId.IsNodeName(name))
         {
             switch (type)
             {
@@ -91,7 +91,7 @@ internal sealed class LeaseFeed<TEvent>(
                     break;
                 case WatchEventType.NodeCreated
                     when node is not null && !_known.ContainsKey(name) && LeaseRecord.Parse(node.Data) is { } record:
-                    KnownLease granted = Track(name, node, record);
+                    FeedEntry granted = Track(name, node, record);
                     _known.Add(name, granted);
                     // A new leader may already have changed its value by the time the document was read. Report the grant with the initial
                     // value first, and then the change.
@@ -102,14 +102,14 @@ internal sealed class LeaseFeed<TEvent>(
                     break;
                 case WatchEventType.NodeDataChanged
                     when node is not null
-                        && _known.TryGetValue(name, out KnownLease? known)
+                        && _known.TryGetValue(name, out FeedEntry? known)
                         && node.Stat.Version > known.Version
                         && LeaseRecord.Parse(node.Data) is { } renewed:
                     _known[name] = Track(name, node, renewed);
                     Publish(LeaseEventType.Renewed, _known[name]);
                     break;
                 case WatchEventType.NodeDeleted when node is null:
-                    if (_known.Remove(name, out KnownLease? gone))
+                    if (_known.Remove(name, out FeedEntry? gone))
                     {
                         bool hasReason = _reasons.Remove(name, out LeaseEventType reasonOfEnd);
                         Publish(hasReason ? reasonOfEnd : LeaseEventType.Released, gone);
@@ -128,7 +128,7 @@ internal sealed class LeaseFeed<TEvent>(
     {
         foreach (string lease in _known.Keys)
         {
-            leaseTable.Prioritize(resource.Child(lease));
+            expiryTable.Prioritize(resource.ChildPath(lease));
         }
     }
 
@@ -154,11 +154,11 @@ internal sealed class LeaseFeed<TEvent>(
     {
         foreach (Waiter waiter in document.Waiters.Where(waiter => !_waiting.Contains(waiter.Node)))
         {
-            Publish(LeaseEventType.Queued, new KnownLease(waiter.Node, waiter.Lease));
+            Publish(LeaseEventType.Queued, new FeedEntry(waiter.Node, waiter.Lease));
         }
 
         _waiting = [.. document.Waiters.Select(waiter => waiter.Node)];
-        if (document.Holders is [{ } holder] && _known.TryGetValue(holder.Node, out KnownLease? known))
+        if (document.Holders is [{ } holder] && _known.TryGetValue(holder.Node, out FeedEntry? known))
         {
             Announce(known, document.Value);
         }
@@ -166,7 +166,7 @@ internal sealed class LeaseFeed<TEvent>(
         _document = document;
     }
 
-    private void Announce(KnownLease holder, string? value)
+    private void Announce(FeedEntry holder, string? value)
     {
         if (value is not null && value != holder.Value)
         {
@@ -177,15 +177,15 @@ internal sealed class LeaseFeed<TEvent>(
 
     private LeaseDocument DocumentIn(NodeData? node) => node is null ? LeaseDocument.Empty : _loaded;
 
-    private KnownLease Track(string name, NodeData node, LeaseRecord record)
+    private FeedEntry Track(string name, NodeData node, LeaseRecord record)
     {
         if (record.TtlMs > 0)
         {
-            leaseTable.Track(resource.Child(name), node, record);
-            leaseTable.Prioritize(resource.Child(name));
+            expiryTable.Track(resource.ChildPath(name), node, record);
+            expiryTable.Prioritize(resource.ChildPath(name));
         }
 
-        return new KnownLease(name, record)
+        return new FeedEntry(name, record)
         {
             Token = node.Stat.CreatedZxid,
             Version = node.Stat.Version,
@@ -193,7 +193,7 @@ internal sealed class LeaseFeed<TEvent>(
         };
     }
 
-    private void Publish(LeaseEventType type, KnownLease known)
+    private void Publish(LeaseEventType type, FeedEntry known)
     {
         var next = new LeaseEvent(type, resource.Name)
         {
@@ -211,9 +211,9 @@ internal sealed class LeaseFeed<TEvent>(
         }
     }
 
-    private TimeSpan Remaining(KnownLease known) => leaseTable.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
+    private TimeSpan Remaining(FeedEntry known) => expiryTable.Remaining(resource.ChildPath(known.Node)) ?? known.Record.Duration;
 
-    private sealed class KnownLease(string node, LeaseRecord record)
+    private sealed class FeedEntry(string node, LeaseRecord record)
     {
         internal string Node => node;
 
@@ -231,7 +231,12 @@ internal sealed class LeaseFeed<TEvent>(
 }
 
 /// <summary>The event feeds of one recipe: one <see cref="LeaseFeed{TEvent}"/> for each resource with subscribers.</summary>
-internal sealed class LeaseFeeds<TEvent>(FeedRegistry<TEvent> feeds, LeaseStore leaseStore, LeaseReader leaseReader, LeaseTable leaseTable)
+internal sealed class LeaseFeeds<TEvent>(
+    FeedRegistry<TEvent> feeds,
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    LeaseExpiryTable expiryTable
+)
     where TEvent : CoordinationEvent
 {
     /// <summary>Subscribes to the events of a resource, starting after the given event or else with a snapshot.</summary>
@@ -273,5 +278,5 @@ internal sealed class LeaseFeeds<TEvent>(FeedRegistry<TEvent> feeds, LeaseStore 
         );
 
     private LeaseFeed<TEvent> NewFeed(LeaseResource resource, Func<LeaseEvent, TEvent?> translate) =>
-        new(leaseStore, leaseReader, leaseTable, resource, translate);
+        new(leaseStore, leaseReader, expiryTable, resource, translate);
 }

@@ -25,7 +25,7 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
         {
             Page<(string Name, DocumentNode<LeaseDocument?> Document)> page = await leaseStore
                 .Of(kind)
-                .Documents.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellationToken);
+                .Documents.ListAsync(new PageRequest(prefix, next, limit - held.Count), cancellationToken);
             (LeaseResource, LeaseDocument)[] listed =
             [
                 .. page

@@ -10,14 +10,14 @@ namespace LockService.Recipes.Leases.Reading;
 
 /// <summary>Reads leases and the states of resources. Thread-safe.</summary>
 /// <remarks>
-/// Every lease that it reads is handed to the <see cref="LeaseTable"/>. So a lease whose granting instance has died still expires once
-/// any client asks about it.
+/// Every lease that it reads is handed to the <see cref="LeaseExpiryTable"/>. So a lease whose granting instance has died still expires
+/// once any client asks about it.
 /// </remarks>
 internal sealed class LeaseReader(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
-    LeaseTable leaseTable,
-    OverdueLeases overdue,
+    LeaseExpiryTable expiryTable,
+    OverdueLeaseExpirer overdue,
     ExternalHolderReader addExternalHolders,
     CommitPipelines pipelines,
     TimeProvider clock
@@ -33,15 +33,15 @@ internal sealed class LeaseReader(
     /// <summary>Reads the holders and waiters, after expiring any overdue lease. Linearizable.</summary>
     internal async Task<LeaseResourceState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
     {
-        LeaseDirectory directory = leaseStore.Of(resource.Kind);
-        LeaseDocument document = await directory.ReadAsync(resource.Name, cancellationToken);
+        LeaseDocumentReader reader = leaseStore.Of(resource.Kind);
+        LeaseDocument document = await reader.ReadAsync(resource.Name, cancellationToken);
         LeaseResourceState state = await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
         if (!await overdue.TryExpireAsync(resource.HolderPaths(document), cancellationToken))
         {
             return state;
         }
 
-        document = await directory.ReadAsync(resource.Name, cancellationToken);
+        document = await reader.ReadAsync(resource.Name, cancellationToken);
         return await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
     }
 
@@ -65,7 +65,7 @@ internal sealed class LeaseReader(
         LeaseRecord?[] leases = znodes.ParseAndTrack(paths, nodes);
         ILookup<string, LeaseRecord?> byResource = paths
             .Zip(leases)
-            .ToLookup(pair => LeaseResource.PathOf(pair.First), pair => pair.Second);
+            .ToLookup(pair => LeaseResource.ParentOf(pair.First), pair => pair.Second);
         return await Task.WhenAll(
             documents.Select(entry =>
                 DescribeAsync(entry.Resource, entry.Document, byResource[entry.Resource.Path], withWaiters, cancellationToken)
@@ -82,7 +82,7 @@ internal sealed class LeaseReader(
         CancellationToken cancellationToken
     )
     {
-        SeenHolder[] holders = [.. document.Holders.Zip(leases, (holder, lease) => new SeenHolder(holder, lease))];
+        HolderWithRecord[] holders = [.. document.Holders.Zip(leases, (holder, lease) => new HolderWithRecord(holder, lease))];
         LeaseResourceState state = Describe(resource, document, holders, withWaiters);
         return addExternalHolders(resource, document, state, cancellationToken);
     }
@@ -99,8 +99,8 @@ internal sealed class LeaseReader(
             return false;
         }
 
-        string[] lease = [resource.Child(holder.Node)];
-        await znodes.ObserveAsync(lease, repairsMissing: false, cancellationToken);
+        string[] lease = [resource.ChildPath(holder.Node)];
+        await znodes.StartTrackingAsync(lease, repairsMissing: false, cancellationToken);
         bool hasChanged = await overdue.TryExpireAsync(lease, cancellationToken);
         if (!hasChanged)
         {
@@ -117,33 +117,33 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>Reads a lease. Returns null if it does not exist. Linearizable.</summary>
-    internal async Task<(LeaseHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellationToken)
+    internal async Task<(HolderSummary Holder, VersionedLease Lease)?> FindAsync(LeaseId leaseId, CancellationToken cancellationToken)
     {
-        SeenLease?[] found = await FindAsync([lease], pipelines.NewDeadline()).MayBeAbandoned().WaitAsync(cancellationToken);
-        if (found[0] is not { } seen)
+        VersionedLease?[] found = await FindAsync([leaseId], pipelines.NewDeadline()).MayBeAbandoned().WaitAsync(cancellationToken);
+        if (found[0] is not { } versioned)
         {
             return null;
         }
 
-        LeaseRecord record = seen.Held.Record;
-        Holder holder = new(lease.Node, record.Owner, record.Mode) { Permits = record.Permits, Token = seen.Held.Token };
-        return (Describe(lease.Resource, holder, record, value: null), seen);
+        LeaseRecord record = versioned.Content.Record;
+        Holder holder = new(leaseId.Node, record.Owner, record.Mode) { Permits = record.Permits, Token = versioned.Content.Token };
+        return (Describe(leaseId.Resource, holder, record, value: null), versioned);
     }
 
     /// <summary>Reads leases in one batch. The result has null for each lease that does not exist. Linearizable.</summary>
     /// <remarks>With <paramref name="skipsUnreadable"/>, an unreadable lease is null too, instead of failing the others.</remarks>
-    internal async Task<SeenLease?[]> FindAsync(IReadOnlyList<Lease> leases, Deadline deadline, bool skipsUnreadable = false)
+    internal async Task<VersionedLease?[]> FindAsync(IReadOnlyList<LeaseId> leases, Deadline deadline, bool skipsUnreadable = false)
     {
-        NodeData?[] nodes = await znodes.ReadLatestAsync([.. leases.Select(lease => lease.Path)], deadline);
+        NodeData?[] nodes = await znodes.ReadLatestAsync([.. leases.Select(leaseId => leaseId.Path)], deadline);
         return [.. leases.Zip(nodes, InterpretOrSkip)];
 
-        SeenLease? InterpretOrSkip(Lease lease, NodeData? node)
+        VersionedLease? InterpretOrSkip(LeaseId leaseId, NodeData? node)
         {
             try
             {
-                return Interpret(lease, node);
+                return ParseAndTrack(leaseId, node);
             }
-            catch (WrongKindException) when (skipsUnreadable)
+            catch (UnreadableDataException) when (skipsUnreadable)
             {
                 return null;
             }
@@ -151,7 +151,7 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>Builds a lease's state from its znode, and tracks its expiry. Returns null if the lease does not exist.</summary>
-    internal SeenLease? Interpret(Lease lease, NodeData? node)
+    internal VersionedLease? ParseAndTrack(LeaseId leaseId, NodeData? node)
     {
         if (node is null)
         {
@@ -159,11 +159,11 @@ internal sealed class LeaseReader(
         }
 
         LeaseRecord record = LeaseRecord.ParseOrThrow(node.Data);
-        leaseTable.Track(lease.Path, node, record);
-        return new SeenLease(lease, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid));
+        expiryTable.Track(leaseId.Path, node, record);
+        return new VersionedLease(leaseId, node.Stat.Version, new RecordWithToken(record, node.Stat.CreatedZxid));
     }
 
-    private LeaseResourceState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
+    private LeaseResourceState Describe(LeaseResource resource, LeaseDocument document, HolderWithRecord[] holders, bool withWaiters)
     {
         DateTimeOffset now = clock.GetUtcNow();
         return new LeaseResourceState(
@@ -182,20 +182,20 @@ internal sealed class LeaseReader(
                 .Max(entry => (TimeSpan?)Remaining(resource, entry.Holder.Node, entry.Lease)),
             UnlistedHolders = document.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
             Limit = document.Limit,
-            Held = document.Held,
+            Held = document.HeldPermits,
         };
 
-        LeaseWaiter DescribeWaiter(Waiter waiter, int index)
+        WaiterSummary DescribeWaiter(Waiter waiter, int index)
         {
             TimeSpan waiting = now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero;
-            return new LeaseWaiter(index + 1, waiter.Lease.Owner, waiter.Lease.Mode, waiting) { Permits = waiter.Lease.Permits };
+            return new WaiterSummary(index + 1, waiter.Lease.Owner, waiter.Lease.Mode, waiting) { Permits = waiter.Lease.Permits };
         }
     }
 
     /// <summary>
     /// Builds the public description of a holder. <paramref name="record"/> is null if the lease has ended since the document was read.
     /// </summary>
-    private LeaseHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
+    private HolderSummary Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
         new(
             holder.Owner,
             holder.Mode,
@@ -210,11 +210,11 @@ internal sealed class LeaseReader(
         };
 
     private TimeSpan Remaining(LeaseResource resource, string node, LeaseRecord? record) =>
-        record is null ? TimeSpan.Zero : leaseTable.Remaining(resource.Child(node)) ?? record.Lease;
+        record is null ? TimeSpan.Zero : expiryTable.Remaining(resource.ChildPath(node)) ?? record.Duration;
 
     /// <param name="Holder">The holder's entry in the document.</param>
     /// <param name="Lease">Null if the lease has ended since the document was read.</param>
-    private sealed record SeenHolder(Holder Holder, LeaseRecord? Lease);
+    private sealed record HolderWithRecord(Holder Holder, LeaseRecord? Lease);
 }
 
 /// <summary>

@@ -11,11 +11,11 @@ namespace LockService.Recipes.Leases.Reading;
 
 /// <summary>Reads lease znodes by their paths, tracks their expiry, and has the missing ones repaired. Thread-safe.</summary>
 internal sealed class LeaseZnodeReader(
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     LeaseRepair repair,
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
-    UnreadableLog unreadable,
+    UnreadableDataLogger unreadable,
     CommitPipelines pipelines,
     BackgroundCleanups cleanups
 )
@@ -24,15 +24,15 @@ internal sealed class LeaseZnodeReader(
 
     /// <summary>Reads znodes without tracking them. Linearizable.</summary>
     internal Task<NodeData?[]> ReadLatestAsync(string[] paths, Deadline deadline) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
 
     /// <summary>Reads znodes without tracking them. The result is at least as new as anything that this instance has read or written.</summary>
     internal Task<NodeData?[]> ReadNodesAsync(string[] paths, CancellationToken cancellationToken) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), cancellationToken);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), cancellationToken);
 
     /// <summary>Parses the leases that a document lists. The result has null for each znode that is missing or unreadable.</summary>
     internal LeaseRecord?[] ParseAndTrack(string[] paths, NodeData?[] nodes) =>
-        [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !leaseTable.IsObserved(path)))];
+        [.. paths.Zip(nodes, (path, node) => Track(path, node, repairsMissing: !expiryTable.IsTracked(path)))];
 
     /// <summary>Starts to track the expiry of those leases that are not yet tracked.</summary>
     /// <param name="leases">The paths of the leases' znodes.</param>
@@ -41,9 +41,9 @@ internal sealed class LeaseZnodeReader(
     /// resource is repaired. Pass false if the leases have probably just ended, because a missing znode is then normal.
     /// </param>
     /// <param name="cancellationToken">Cancels the reads.</param>
-    internal async Task ObserveAsync(IEnumerable<string> leases, bool repairsMissing, CancellationToken cancellationToken)
+    internal async Task StartTrackingAsync(IEnumerable<string> leases, bool repairsMissing, CancellationToken cancellationToken)
     {
-        foreach (string[] paths in leases.Where(path => !leaseTable.IsObserved(path)).Chunk(ReadAtOnce))
+        foreach (string[] paths in leases.Where(path => !expiryTable.IsTracked(path)).Chunk(ReadAtOnce))
         {
             NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);
             for (int i = 0; i < paths.Length; i++)
@@ -59,7 +59,7 @@ internal sealed class LeaseZnodeReader(
         {
             if (repairsMissing)
             {
-                cleanups.Run(() => repair.RepairAsync(LeaseResource.PathOf(path), pipelines.NewDeadline()));
+                cleanups.Run(() => repair.RepairAsync(LeaseResource.ParentOf(path), pipelines.NewDeadline()));
             }
 
             return null;
@@ -68,12 +68,12 @@ internal sealed class LeaseZnodeReader(
         LeaseRecord? record = LeaseRecord.Parse(node.Data);
         if (record is not null)
         {
-            leaseTable.Track(path, node, record);
+            expiryTable.Track(path, node, record);
         }
         else
         {
             // The name of a lease's znode is a secret.
-            unreadable.Report($"{LeaseResource.PathOf(path)}/<lease>", LeaseRecord.Unreadable().Message);
+            unreadable.Report($"{LeaseResource.ParentOf(path)}/<lease>", LeaseRecord.Unreadable().Message);
         }
 
         return record;

@@ -22,7 +22,7 @@ internal sealed partial class ForceRelease(
     LeaseStore leaseStore,
     LeaseTerminator terminator,
     LeaseRepair repair,
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines,
     ILogger<ForceRelease> logger
@@ -66,7 +66,7 @@ internal sealed partial class ForceRelease(
     /// <summary>Reads the current holders and their leases. Discards the resource if its data is unreadable.</summary>
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, Deadline deadline)
     {
-        LeaseDirectory directory = leaseStore.Of(resource.Kind);
+        LeaseDocumentReader reader = leaseStore.Of(resource.Kind);
         LeaseDocument document = await ReadOrDiscardAsync();
         Targets targets = await ReadLeasesAsync(resource, document, deadline);
         if (Array.TrueForAll(targets.Victims, victim => victim.Lease is not null))
@@ -80,7 +80,7 @@ internal sealed partial class ForceRelease(
         return await ReadLeasesAsync(resource, repaired, deadline);
 
         Task<LeaseDocument> ReadOrDiscardAsync() =>
-            directory.Documents.DiscardingUnreadableAsync(resource.Name, () => directory.ReadAsync(resource.Name, CancellationToken.None));
+            reader.Documents.DiscardingUnreadableAsync(resource.Name, () => reader.ReadAsync(resource.Name, CancellationToken.None));
     }
 
     /// <summary>
@@ -88,7 +88,9 @@ internal sealed partial class ForceRelease(
     /// transaction. It starts no lock delays, so do not use it for locks. Call <see cref="LogEndedHolders"/> after the commit.
     /// </summary>
     internal static LeaseDocument EndHolders(LeaseDocument document) =>
-        document.Holders.Take(MaxAtOnce).Aggregate(document, (left, holder) => left.End(new LeaseEnd(holder.Node, LeaseEventType.Revoked)));
+        document
+            .Holders.Take(MaxAtOnce)
+            .Aggregate(document, (left, holder) => left.RemoveHolder(new HolderRemoval(holder.Node, LeaseEventType.Revoked)));
 
     /// <summary>
     /// Logs the leases that <see cref="EndHolders"/> has ended, with their principals if <see cref="ReadLeasesAsync"/> saw them.
@@ -108,7 +110,10 @@ internal sealed partial class ForceRelease(
     internal async Task<Targets> ReadLeasesAsync(LeaseResource resource, LeaseDocument document, Deadline deadline)
     {
         string[] paths = [.. resource.HolderPaths(document)];
-        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), deadline);
+        NodeData?[] nodes = await store.RunWithRetriesAsync(
+            (client, token) => reads.GetDataAsync(client, paths, latest: false, token),
+            deadline
+        );
         return new Targets(
             resource,
             [.. document.Holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]
@@ -125,7 +130,9 @@ internal sealed partial class ForceRelease(
             Victim[] holding = Array.FindAll(victims, victim => document.HolderOf(victim.Holder.Node) is not null);
             foreach (Victim victim in holding)
             {
-                document = document.End(terminator.WithDelay(document, new LeaseEnd(victim.Holder.Node, LeaseEventType.Revoked)));
+                document = document.RemoveHolder(
+                    terminator.WithDelay(document, new HolderRemoval(victim.Holder.Node, LeaseEventType.Revoked))
+                );
             }
 
             return (holding, document);

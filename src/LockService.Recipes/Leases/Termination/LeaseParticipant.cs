@@ -8,12 +8,12 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Termination;
 
 /// <summary>A lease that a multi-resource transaction requires to be held. A derived class can also release it.</summary>
-internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : TransactionParticipant(lease.Path)
+internal class LeaseParticipant(LeaseBindingsReader bindings, LeaseId leaseId) : TransactionParticipant(leaseId.Path)
 {
     private bool _isAsked;
     private List<string>? _freeSlots;
 
-    protected Lease Lease => lease;
+    protected LeaseId Lease => leaseId;
 
     /// <summary>The content of the lease's znode; null if the lease has ended.</summary>
     protected LeaseRecord? Record { get; private set; }
@@ -22,7 +22,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
 
     protected bool IsReleased { get; private set; }
 
-    internal override IReadOnlyList<string> Nodes => [lease.Path];
+    internal override IReadOnlyList<string> Nodes => [leaseId.Path];
 
     /// <summary>
     /// Whether the write must include this lease: the transaction refers to it, and it existed when it was read. An ended lease needs no
@@ -31,7 +31,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
     internal override bool IsUsed => _isAsked && Record is not null;
 
     /// <summary>Returns whether the lease is held, and makes the transaction conditional on that.</summary>
-    internal bool IsHeld()
+    internal bool TryRequireHeld()
     {
         _isAsked = true;
         return Record is not null && !IsReleased;
@@ -57,7 +57,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
     /// <returns>False if the lease has already ended.</returns>
     internal bool TryRelease()
     {
-        if (!IsHeld())
+        if (!TryRequireHeld())
         {
             return false;
         }
@@ -75,7 +75,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
         _freeSlots = null;
         if (nodes[0]?.Stat.ChildCount > 0)
         {
-            Bound = await bindings.ReadAsync(lease.Path, deadline);
+            Bound = await bindings.ReadAsync(leaseId.Path, deadline);
         }
         else
         {
@@ -90,7 +90,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : Tra
     {
         if (!IsReleased)
         {
-            write.Check(lease.Path, -1);
+            write.Check(leaseId.Path, -1);
         }
     }
 

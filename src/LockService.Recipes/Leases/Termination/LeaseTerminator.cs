@@ -15,22 +15,22 @@ namespace LockService.Recipes.Leases.Termination;
 internal sealed class LeaseTerminator(
     LeaseStore leaseStore,
     LeaseBindingsReader bindings,
-    ConflictFindings findings,
+    NextAttemptHints hints,
     CommitPipelines pipelines,
     InstanceLifetime lifetime
 ) : ILeaseTerminator
 {
-    public async Task<bool> EndAsync(Lease lease, LeaseEnd end, Deadline deadline, IdempotencyRecord? record = null)
+    public async Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null)
     {
-        LeaseEnd last = end;
-        (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, record);
-        if (end.Reason == LeaseEventType.Expired && change.Before.HolderOf(lease.Node) is null)
+        HolderRemoval last = removal;
+        (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(leaseId.Resource, Decide, deadline, record);
+        if (removal.Reason == LeaseEventType.Expired && change.Before.HolderOf(leaseId.Node) is null)
         {
             // Usually another instance has ended the lease first. But a znode that its document does not list would expire again and again.
-            var write = new AtomicWrite(lease.Resource.Path);
-            LeaseBindings bound = await bindings.ReadAsync(lease.Path, deadline);
+            var write = new AtomicWrite(leaseId.Resource.Path);
+            LeaseBindings bound = await bindings.ReadAsync(leaseId.Path, deadline);
             bound.AddTo(write);
-            write.Delete(lease.Path, end.Version);
+            write.Delete(leaseId.Path, removal.Version);
             await pipelines.CommitAsync(write, CancellationToken.None);
         }
 
@@ -38,51 +38,51 @@ internal sealed class LeaseTerminator(
 
         (bool HasEnded, LeaseDocument Next) Decide(LeaseDocument document)
         {
-            if (last.IsRejected || document.HolderOf(lease.Node) is null)
+            if (last.IsRejected || document.HolderOf(leaseId.Node) is null)
             {
                 return (false, document);
             }
 
-            last = WithDelay(document, end);
-            return (true, document.End(last));
+            last = WithDelay(document, removal);
+            return (true, document.RemoveHolder(last));
         }
     }
 
     /// <summary>Adds the lock delay, if any, that follows a lease when it expires or is revoked.</summary>
-    internal LeaseEnd WithDelay(LeaseDocument document, LeaseEnd end)
+    internal HolderRemoval WithDelay(LeaseDocument document, HolderRemoval removal)
     {
-        if (end.Reason is null || document.HolderOf(end.Node) is not { DelayMs: > 0 } holder)
+        if (removal.Reason is null || document.HolderOf(removal.Node) is not { DelayMs: > 0 } holder)
         {
-            return end;
+            return removal;
         }
 
-        return end with
+        return removal with
         {
             Delay = holder.ToDelay(holder.DelayMs, lifetime.Id),
         };
     }
 
     /// <summary>Creates the participant through which a transaction requires a lease of any kind to be held.</summary>
-    internal LeaseParticipant Enlist(Lease lease) => new(bindings, lease);
+    internal LeaseParticipant Enlist(LeaseId leaseId) => new(bindings, leaseId);
 
     /// <summary>Creates the participant through which a transaction can release a lease from its document.</summary>
-    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> resource) =>
-        new ListedLease(findings, bindings, lease, resource);
+    internal LeaseParticipant Enlist(LeaseId leaseId, DocumentParticipant<LeaseDocument?, bool> resource) =>
+        new HolderParticipant(hints, bindings, leaseId, resource);
 
-    private sealed class ListedLease(
-        ConflictFindings findings,
+    private sealed class HolderParticipant(
+        NextAttemptHints hints,
         LeaseBindingsReader bindings,
-        Lease lease,
+        LeaseId leaseId,
         DocumentParticipant<LeaseDocument?, bool> resource
-    ) : LeaseParticipant(bindings, lease)
+    ) : LeaseParticipant(bindings, leaseId)
     {
         protected override void Release()
         {
-            findings.SetBindings(Lease.Path, Bound);
+            hints.SetBindings(Lease.Path, Bound);
             resource.Apply(current =>
             {
                 LeaseDocument document = current.Content ?? LeaseDocument.Empty;
-                return new(true, document.End(new LeaseEnd(Lease.Node)).Advance(), true);
+                return new(true, document.RemoveHolder(new HolderRemoval(Lease.Node)).GrantToNextWaiters(), true);
             });
         }
     }

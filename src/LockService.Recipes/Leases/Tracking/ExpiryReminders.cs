@@ -22,7 +22,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// clock for this is safe: a reminder changes the order in which expired leases are ended, never whether a lease has expired.
 /// </para>
 /// </remarks>
-internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreReader store, CoordinationOptions options)
+internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreClient store, CoordinationOptions options)
 {
     private const string Prefix = "overdue-";
 
@@ -47,7 +47,7 @@ internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreReader sto
         CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
         if (result.Error == ErrorCode.NoNode)
         {
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
+            await store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, folder, default, token), deadline);
             await pipelines.CommitAsync(write, deadline, CancellationToken.None);
         }
     }

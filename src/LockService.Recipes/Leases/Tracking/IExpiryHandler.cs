@@ -2,10 +2,10 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
 
-/// <summary>Parses and expires one type of lease for the <see cref="LeaseObserver"/>.</summary>
+/// <summary>Parses and expires one type of lease for the <see cref="LeaseExpiryMonitor"/>.</summary>
 internal interface IExpiryHandler
 {
-    LeaseType Type { get; }
+    ExpiryCategory Category { get; }
 
     /// <summary>Returns the TTL stored in the znode, or null if the znode no longer represents a lease.</summary>
     TimeSpan? ReadTtl(NodeData node);
@@ -18,7 +18,7 @@ internal interface IExpiryHandler
 }
 
 /// <summary>What a tracked znode leases. Each type has one <see cref="IExpiryHandler"/>, and its own schedule and backlog.</summary>
-internal enum LeaseType
+internal enum ExpiryCategory
 {
     /// <summary>A resource of any <see cref="Model.LeaseKind"/>. This includes lock delays and placeholders.</summary>
     Resource,

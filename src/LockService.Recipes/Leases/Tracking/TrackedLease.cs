@@ -3,7 +3,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// One row of the <see cref="LeaseTable"/>, which changes it only under its lock. All times are timestamps of this
+/// One row of the <see cref="LeaseExpiryTable"/>, which changes it only under its lock. All times are timestamps of this
 /// instance's monotonic clock.
 /// </summary>
 internal sealed class TrackedLease
@@ -11,7 +11,7 @@ internal sealed class TrackedLease
     /// <summary>The lease's znode.</summary>
     internal required string Path { get; init; }
 
-    internal required LeaseType Type { get; init; }
+    internal required ExpiryCategory Category { get; init; }
 
     /// <summary>Breaks ties between leases with the same <see cref="Due"/> time.</summary>
     internal required long Number { get; init; }
@@ -33,7 +33,9 @@ internal sealed class TrackedLease
     /// <summary>The TTL that the znode had at <see cref="Version"/>.</summary>
     internal TimeSpan Ttl { get; set; }
 
-    /// <summary>The znode's parsed data at <see cref="Version"/>, if it was passed to <see cref="LeaseTable.Observe"/>.</summary>
+    /// <summary>
+    /// The znode's parsed data at <see cref="Version"/>, if it was passed to <see cref="LeaseExpiryTable.TrackVersion"/>.
+    /// </summary>
     internal object? Content { get; set; }
 
     /// <summary>
@@ -75,7 +77,7 @@ internal sealed class TrackedLease
     internal NodeData? Expired { get; set; }
 }
 
-/// <summary>Where a <see cref="TrackedLease"/> is in the steps of the <see cref="LeaseObserver"/>.</summary>
+/// <summary>Where a <see cref="TrackedLease"/> is in the steps of the <see cref="LeaseExpiryMonitor"/>.</summary>
 internal enum TrackingPhase
 {
     /// <summary>Waits for its due time.</summary>

@@ -11,17 +11,17 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <summary>Executes acquire requests, each with an <see cref="Acquisition"/> of its own. Thread-safe.</summary>
 internal sealed class Acquirer(
     LeaseStore leaseStore,
-    LocalWaiters localWaiters,
+    WaiterMailboxes mailboxes,
     BlockerTracker blockers,
     RemoteGrantWatcher grantWatcher,
-    Rejection rejection,
+    RejectionBuilder rejectionBuilder,
     Renewer renewer,
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     CommitPipelines pipelines,
     InstanceLiveness instanceLiveness,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
-    OverdueLeases overdue,
+    OverdueLeaseExpirer overdue,
     TimeProvider clock
 )
 {
@@ -51,12 +51,12 @@ internal sealed class Acquirer(
         new(
             request,
             leaseStore,
-            localWaiters,
+            mailboxes,
             blockers,
             grantWatcher,
-            rejection,
+            rejectionBuilder,
             renewer,
-            leaseTable,
+            expiryTable,
             pipelines,
             instanceLiveness,
             cleanups,

@@ -25,17 +25,17 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <item>When the wait times out, the client disconnects or the instance drains, another write removes the waiter.</item>
 /// </list>
 /// Threading: a single asynchronous flow owns this object, first the request and then its background cleanup. Other threads only post to
-/// the <see cref="LocalWaiter"/>.
+/// the <see cref="WaiterMailbox"/>.
 /// </remarks>
 internal sealed class Acquisition(
     LeaseRequest request,
     LeaseStore leaseStore,
-    LocalWaiters localWaiters,
+    WaiterMailboxes mailboxes,
     BlockerTracker blockers,
     RemoteGrantWatcher grantWatcher,
-    Rejection rejection,
+    RejectionBuilder rejectionBuilder,
     Renewer renewer,
-    LeaseTable leaseTable,
+    LeaseExpiryTable expiryTable,
     CommitPipelines pipelines,
     InstanceLiveness instanceLiveness,
     BackgroundCleanups cleanups,
@@ -48,7 +48,7 @@ internal sealed class Acquisition(
 
     private static readonly TimeSpan s_firstCheckDelay = TimeSpan.FromSeconds(1);
 
-    private readonly LocalWaiter _waiter = new(request, pipelines.SendTimes, clock);
+    private readonly WaiterMailbox _mailbox = new(request, pipelines.Timeline, clock);
     private WaiterState _state = WaiterStateMachine.Initial;
 
     /// <summary>The document that last kept the request from its lease. A rejection describes it.</summary>
@@ -63,15 +63,15 @@ internal sealed class Acquisition(
     /// <summary>The znodes of the holders that last kept the request from its lease.</summary>
     internal IEnumerable<string> Blockers => request.Resource.HolderPaths(_blocking);
 
-    private bool HasLease => _waiter.Lease is not null;
+    private bool HasGrant => _mailbox.Grant is not null;
 
     /// <summary>Runs the request until its response is known.</summary>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
     /// <exception cref="TooManyWaitersException">This instance or the resource has reached its limit of waiters.</exception>
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellationToken)
     {
-        using WaiterLimit.Reservation? reservation = ReserveWaiterCapacity();
-        localWaiters.Add(_waiter);
+        using WaiterLimiter.Reservation? reservation = ReserveWaiterCapacity();
+        mailboxes.Add(_mailbox);
         CallerLiveness? liveness = request.MayWait ? request.Options.Liveness : null;
         liveness?.Changed += OnLivenessChanged;
         if (liveness is { IsSuspected: true })
@@ -83,8 +83,8 @@ internal sealed class Acquisition(
         {
             while (true)
             {
-                StepResult step = await TryExecuteAsync(cancellationToken);
-                WaiterResponse response = Apply(step.Event);
+                StepResult step = await TryExecuteStateAsync(cancellationToken);
+                WaiterResponse response = ApplyEvent(step.Event);
                 if (response != WaiterResponse.None)
                 {
                     return await RespondAsync(response, step.Grant, cancellationToken);
@@ -96,23 +96,23 @@ internal sealed class Acquisition(
             liveness?.Changed -= OnLivenessChanged;
             if (_state == WaiterState.Done)
             {
-                localWaiters.Remove(_waiter);
+                mailboxes.Remove(_mailbox);
             }
             else
             {
-                cleanups.Run(CleanUpAsync, onAbandoned: () => localWaiters.Remove(_waiter));
+                cleanups.Run(CleanUpAsync, onAbandoned: () => mailboxes.Remove(_mailbox));
             }
         }
     }
 
-    private WaiterLimit.Reservation? ReserveWaiterCapacity()
+    private WaiterLimiter.Reservation? ReserveWaiterCapacity()
     {
         if (!request.MayWait)
         {
             return null;
         }
 
-        return localWaiters.Limit.Reserve();
+        return mailboxes.Limiter.Reserve();
     }
 
     /// <summary>
@@ -123,39 +123,39 @@ internal sealed class Acquisition(
     {
         while (_state != WaiterState.Done)
         {
-            StepResult step = await ExecuteAsync(CancellationToken.None);
-            WaiterResponse response = Apply(step.Event);
+            StepResult step = await ExecuteStateAsync(CancellationToken.None);
+            WaiterResponse response = ApplyEvent(step.Event);
             Invariant.Check(response == WaiterResponse.None, "A request has only one response.");
         }
 
-        localWaiters.Remove(_waiter);
+        mailboxes.Remove(_mailbox);
     }
 
     /// <summary>
     /// Applies an event to the state machine, starts the transition's background task, and returns the response to send, if any. This is
     /// the only place where the state changes.
     /// </summary>
-    private WaiterResponse Apply(WaiterEvent @event)
+    private WaiterResponse ApplyEvent(WaiterEvent @event)
     {
         bool isRetryable = request.Record is not null && request.Options.IsAnswered?.Invoke() != true;
         WaiterTransition next = WaiterStateMachine.Next(_state, @event, isRetryable);
         _state = next.State;
-        switch (next.Task)
+        switch (next.Action)
         {
-            case WaiterTask.TrackHolders:
+            case WaiterBackgroundAction.TrackHolders:
                 HasQueued = true;
                 _nextCheck = Deadline.After(s_firstCheckDelay, clock);
-                blockers.TrackHoldersInBackground(_waiter, _blocking);
+                blockers.TrackHoldersInBackground(_mailbox, _blocking);
                 break;
-            case WaiterTask.CheckDocument:
+            case WaiterBackgroundAction.CheckDocument:
                 _nextCheck = Deadline.After(BlockerTracker.CheckInterval, clock);
-                blockers.TrackHoldersInBackground(_waiter, known: null);
+                blockers.TrackHoldersInBackground(_mailbox, known: null);
                 break;
-            case WaiterTask.PublishLiveness:
-                cleanups.Run(PublishPauseAsync);
+            case WaiterBackgroundAction.PublishLiveness:
+                cleanups.Run(StorePauseAsync);
                 break;
-            case WaiterTask.Resynchronize:
-                grantWatcher.ResynchronizeInBackground(_waiter);
+            case WaiterBackgroundAction.Resynchronize:
+                grantWatcher.ResynchronizeInBackground(_mailbox);
                 break;
         }
 
@@ -169,11 +169,11 @@ internal sealed class Acquisition(
     }
 
     /// <summary>Executes the current state, and turns an exception into an event so that every path reaches the cleanup.</summary>
-    private async Task<StepResult> TryExecuteAsync(CancellationToken cancellationToken)
+    private async Task<StepResult> TryExecuteStateAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await ExecuteAsync(cancellationToken);
+            return await ExecuteStateAsync(cancellationToken);
         }
         catch (Exception e)
         {
@@ -182,7 +182,7 @@ internal sealed class Acquisition(
         }
     }
 
-    private async Task<StepResult> ExecuteAsync(CancellationToken cancellationToken)
+    private async Task<StepResult> ExecuteStateAsync(CancellationToken cancellationToken)
     {
         switch (_state)
         {
@@ -217,9 +217,9 @@ internal sealed class Acquisition(
             case WaiterResponse.Granted:
                 return new AcquireResult.Granted(grant!);
             case WaiterResponse.Rejected:
-                return await rejection.DescribeAsync(request, _blocking, HasQueued, cancellationToken);
+                return await rejectionBuilder.BuildAsync(request, _blocking, HasQueued, cancellationToken);
             case WaiterResponse.Dropped:
-                return await rejection.DescribeDroppedAsync(request, HasQueued, cancellationToken);
+                return await rejectionBuilder.BuildForDroppedAsync(request, HasQueued, cancellationToken);
             case WaiterResponse.TooManyWaiters:
                 throw new TooManyWaitersException(
                     request.Resource.Kind.Name,
@@ -232,7 +232,7 @@ internal sealed class Acquisition(
             case WaiterResponse.Cancelled:
                 throw new OperationCanceledException("The client has disconnected.", _failure?.SourceException, cancellationToken);
             case WaiterResponse.OutcomeUnknown
-                when _failure!.SourceException is not WrongKindException and (CoordinationException or OperationCanceledException):
+                when _failure!.SourceException is not UnreadableDataException and (CoordinationException or OperationCanceledException):
                 throw new OutcomeUnknownException("The lease may have been granted.", _failure.SourceException);
             default:
                 _failure!.Throw();
@@ -247,7 +247,7 @@ internal sealed class Acquisition(
             string session = "";
             if (request.MayWait)
             {
-                session = await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline());
+                session = await instanceLiveness.GetOrCreateOwnIdAsync(pipelines.NewDeadline());
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -277,10 +277,10 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> LeaveAfterTimeoutAsync()
     {
-        LeaseChange change = await ChangeAsync(document => Admission.Withdraw(document, request.Node));
+        LeaseChange change = await ChangeAsync(document => AdmissionRules.Withdraw(document, request.Node));
         _blocking = change.After;
-        RecordGrantIn(change.Before);
-        if (HasLease)
+        PostGrantIfHolder(change.Before);
+        if (HasGrant)
         {
             return WaiterEvent.Granted;
         }
@@ -293,17 +293,17 @@ internal sealed class Acquisition(
         // The time counts from now, because the request may have arrived long after the drain began.
         using var limit = new CancellationTokenSource(InstanceLifetime.DrainTimeout, clock);
         await PauseAsync().MayBeAbandoned().WaitAsync(limit.Token);
-        return HasLease ? WaiterEvent.Granted : WaiterEvent.Completed;
+        return HasGrant ? WaiterEvent.Granted : WaiterEvent.Completed;
     }
 
     private async Task<WaiterEvent> PauseAsync()
     {
-        _waiter.Detach();
-        LeaseChange change = await PublishPauseAsync();
-        RecordGrantIn(change.Before);
-        if (!HasLease && change.After.WaiterOf(request.Node) is null)
+        _mailbox.Detach();
+        LeaseChange change = await StorePauseAsync();
+        PostGrantIfHolder(change.Before);
+        if (!HasGrant && change.After.WaiterOf(request.Node) is null)
         {
-            _waiter.Notify(WaiterNotification.Dropped);
+            _mailbox.Post(WaiterNotification.Dropped);
         }
 
         return WaiterEvent.Completed;
@@ -311,13 +311,13 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> CleanUpRetryableAsync()
     {
-        LeaseChange change = await ChangeAsync(document => document.Leave(request.Node));
-        RecordGrantIn(change.Before);
-        if (HasLease)
+        LeaseChange change = await ChangeAsync(document => document.RemoveWaiter(request.Node));
+        PostGrantIfHolder(change.Before);
+        if (HasGrant)
         {
             // The lease stays in place, so that a retry with the same idempotency key can return it. If no retry comes, it must expire. A
             // lease is tracked by its waiter's instance, not by the instance that granted it, so start tracking it here.
-            TrackExpiry(_waiter.Lease!);
+            TrackExpiry(_mailbox.Grant!);
         }
 
         return WaiterEvent.Completed;
@@ -327,27 +327,27 @@ internal sealed class Acquisition(
     {
         // A release that is batched with this change must skip the waiter. Otherwise the write would grant the lease and end it again, and
         // reject the requests in between because of a holder that never existed.
-        _waiter.Detach();
-        await ChangeAsync(document => document.End(new LeaseEnd(request.Node)).Leave(request.Node));
+        _mailbox.Detach();
+        await ChangeAsync(document => document.RemoveHolder(new HolderRemoval(request.Node)).RemoveWaiter(request.Node));
         return WaiterEvent.Completed;
     }
 
-    /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the document.</summary>
-    private Task<LeaseChange> PublishPauseAsync() => ChangeAsync(document => document.Pause(request.Node, _waiter.IsPaused));
+    /// <summary>Stores the current value of <see cref="WaiterMailbox.IsPaused"/> in the document.</summary>
+    private Task<LeaseChange> StorePauseAsync() => ChangeAsync(document => document.SetPaused(request.Node, _mailbox.IsPaused));
 
     private async Task<WaiterEvent> AdmitAsync(string session, CancellationToken withdrawal)
     {
         (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAsync(
             request.Resource,
-            document => Admission.Decide(_waiter, document, session),
+            document => AdmissionRules.Decide(_mailbox, document, session),
             pipelines.NewDeadline(),
             mayBeDelayed: request.MayWait,
             withdrawal: withdrawal
         );
         _blocking = change.Before;
-        _waiter.Queued = change.After.WaiterOf(request.Node);
-        RecordGrantIn(change.After);
-        return HasLease ? WaiterEvent.Granted : outcome;
+        _mailbox.Queued = change.After.WaiterOf(request.Node);
+        PostGrantIfHolder(change.After);
+        return HasGrant ? WaiterEvent.Granted : outcome;
     }
 
     private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) =>
@@ -357,21 +357,21 @@ internal sealed class Acquisition(
     /// Posts the lease to the waiter if <paramref name="seen"/> lists it. A document can show a grant by another instance before the watch
     /// event for that grant arrives.
     /// </summary>
-    private void RecordGrantIn(LeaseDocument seen)
+    private void PostGrantIfHolder(LeaseDocument seen)
     {
-        if (!HasLease && seen.HolderOf(request.Node) is not null)
+        if (!HasGrant && seen.HolderOf(request.Node) is not null)
         {
-            _waiter.NotifyFrom(seen);
+            _mailbox.PostOutcomeFrom(seen);
         }
     }
 
     private async Task<WaiterEvent> WaitForGrantAsync(CancellationToken cancellationToken)
     {
-        WorkSlot.Release();
+        LoadSheddingSlot.Release();
         using Activity? activity = Tracing.Start("wait for holder");
         while (true)
         {
-            Task changed = _waiter.Changed;
+            Task changed = _mailbox.Changed;
             if (TakeEventWhileQueued(cancellationToken) is { } @event)
             {
                 return @event;
@@ -389,7 +389,7 @@ internal sealed class Acquisition(
         _retryWindowEnd ??= Deadline.After(Waiter.RetryWindow, clock);
         while (true)
         {
-            Task changed = _waiter.Changed;
+            Task changed = _mailbox.Changed;
             if (TakeEventWhileAwaitingRetry(_retryWindowEnd.Value) is { } @event)
             {
                 return @event;
@@ -407,7 +407,7 @@ internal sealed class Acquisition(
             return WaiterEvent.Disconnected;
         }
 
-        if (HasLease)
+        if (HasGrant)
         {
             return WaiterEvent.Granted;
         }
@@ -417,17 +417,17 @@ internal sealed class Acquisition(
             return WaiterEvent.Draining;
         }
 
-        if (_waiter.TryTake(WaiterNotification.LivenessChanged))
+        if (_mailbox.TryTake(WaiterNotification.LivenessChanged))
         {
             return WaiterEvent.LivenessChanged;
         }
 
-        if (_waiter.IsDropped)
+        if (_mailbox.IsDropped)
         {
             return WaiterEvent.Dropped;
         }
 
-        if (_waiter.TryTake(WaiterNotification.Reconnected))
+        if (_mailbox.TryTake(WaiterNotification.Reconnected))
         {
             return WaiterEvent.Reconnected;
         }
@@ -443,12 +443,12 @@ internal sealed class Acquisition(
     /// <inheritdoc cref="TakeEventWhileQueued" path="/summary"/>
     private WaiterEvent? TakeEventWhileAwaitingRetry(Deadline retryWindowEnd)
     {
-        if (HasLease)
+        if (HasGrant)
         {
             return WaiterEvent.Granted;
         }
 
-        if (_waiter.IsDropped)
+        if (_mailbox.IsDropped)
         {
             return WaiterEvent.Dropped;
         }
@@ -458,7 +458,7 @@ internal sealed class Acquisition(
             return WaiterEvent.Stopping;
         }
 
-        if (_waiter.TryTake(WaiterNotification.Reconnected))
+        if (_mailbox.TryTake(WaiterNotification.Reconnected))
         {
             return WaiterEvent.Reconnected;
         }
@@ -481,33 +481,33 @@ internal sealed class Acquisition(
     /// </summary>
     private async Task<LeaseGrant> DeliverAsync(CancellationToken cancellationToken)
     {
-        Invariant.Check(_waiter.Lease is not null, "Only the event Granted leads to this state.");
-        GrantedLease lease = _waiter.Lease;
-        TrackExpiry(lease);
-        request.Record?.MarkCreated(lease.Held.Token);
+        Invariant.Check(_mailbox.Grant is not null, "Only the event Granted leads to this state.");
+        UndeliveredGrant grant = _mailbox.Grant;
+        TrackExpiry(grant);
+        request.Record?.MarkCreated(grant.Content.Token);
         cancellationToken.ThrowIfCancellationRequested();
-        LeaseRecord record = lease.Held.Record;
+        LeaseRecord record = grant.Content.Record;
 
-        TimeSpan ttl = record.Lease;
-        TimeSpan age = clock.GetElapsedTime(lease.SentAt);
+        TimeSpan ttl = record.Duration;
+        TimeSpan age = clock.GetElapsedTime(grant.SentAt);
         if (age > s_maxGrantAge || age > ttl / 4)
         {
             var terms = new RenewTerms(ttl, clock.GetElapsedTime(request.ArrivedAt));
-            LeaseGrant? renewed = await renewer.RenewAsync(request.Lease, terms, pipelines.NewDeadline(), cancellationToken);
+            LeaseGrant? renewed = await renewer.RenewAsync(request.LeaseId, terms, pipelines.NewDeadline(), cancellationToken);
             return renewed ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
         }
 
-        TimeSpan waited = clock.GetElapsedTime(request.ArrivedAt, lease.SentAt);
-        return request.Lease.ToGrant(record, lease.Held.Token, ttl, waited, clock.GetUtcNow() + ttl - age);
+        TimeSpan waited = clock.GetElapsedTime(request.ArrivedAt, grant.SentAt);
+        return request.LeaseId.ToGrant(record, grant.Content.Token, ttl, waited, clock.GetUtcNow() + ttl - age);
     }
 
     /// <summary>
     /// Starts tracking the expiry of the granted lease. The countdown starts now, which is certainly after the grant.
-    /// <see cref="GrantedLease.SentAt"/> is before the grant, so counting from there could expire the lease early.
+    /// <see cref="UndeliveredGrant.SentAt"/> is before the grant, so counting from there could expire the lease early.
     /// </summary>
-    private void TrackExpiry(GrantedLease lease) => leaseTable.Track(request.Lease.Path, 0, lease.Held);
+    private void TrackExpiry(UndeliveredGrant grant) => expiryTable.Track(request.LeaseId.Path, 0, grant.Content);
 
-    private void OnLivenessChanged() => _waiter.Notify(WaiterNotification.LivenessChanged);
+    private void OnLivenessChanged() => _mailbox.Post(WaiterNotification.LivenessChanged);
 
     /// <summary>The result of a state's operation. Only <see cref="WaiterState.Delivering"/> returns a grant.</summary>
     private readonly record struct StepResult(WaiterEvent Event, LeaseGrant? Grant = null);

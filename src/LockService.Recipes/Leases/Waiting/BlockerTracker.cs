@@ -10,8 +10,8 @@ namespace LockService.Recipes.Leases.Waiting;
 internal sealed class BlockerTracker(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
-    LocalWaiters localWaiters,
-    LeaseTable leaseTable,
+    WaiterMailboxes mailboxes,
+    LeaseExpiryTable expiryTable,
     WaiterRecovery recovery,
     BackgroundWork background
 )
@@ -22,34 +22,34 @@ internal sealed class BlockerTracker(
     /// Tracks the expiry of the leases that block the waiter, in case the instance that tracks them dies. For each resource, only one of
     /// this instance's waiters does this. After a failure, the next periodic check tries again.
     /// </summary>
-    /// <param name="local">The request.</param>
+    /// <param name="mailbox">The request.</param>
     /// <param name="known">The document, or null to read it and repair what a dead instance has left behind.</param>
-    internal void TrackHoldersInBackground(LocalWaiter local, LeaseDocument? known)
+    internal void TrackHoldersInBackground(WaiterMailbox mailbox, LeaseDocument? known)
     {
-        if (localWaiters.TryBecomeChecker(local))
+        if (mailboxes.TryBecomeChecker(mailbox))
         {
-            background.Start("tracking the leases that block a waiter", () => TrackHoldersAsync(local, known));
+            background.Start("tracking the leases that block a waiter", () => TrackHoldersAsync(mailbox, known));
         }
     }
 
-    private async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
+    private async Task TrackHoldersAsync(WaiterMailbox mailbox, LeaseDocument? known)
     {
         LeaseDocument? document = known;
         if (document is null)
         {
-            document = await CheckDocumentAsync(local.Request);
+            document = await ReadAndRecoverAsync(mailbox.Request);
         }
 
-        IEnumerable<string> leases = local.Request.Resource.HolderPaths(document);
-        await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
+        IEnumerable<string> leases = mailbox.Request.Resource.HolderPaths(document);
+        await znodes.StartTrackingAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
         foreach (string lease in leases)
         {
-            leaseTable.Prioritize(lease);
+            expiryTable.Prioritize(lease);
         }
     }
 
     /// <summary>Reads the document, and catches up on the notifications and grants that are missing.</summary>
-    private async Task<LeaseDocument> CheckDocumentAsync(LeaseRequest request)
+    private async Task<LeaseDocument> ReadAndRecoverAsync(LeaseRequest request)
     {
         LeaseResource resource = request.Resource;
         LeaseDocument document = await leaseStore.ReadAsync(resource, CancellationToken.None);
@@ -58,10 +58,10 @@ internal sealed class BlockerTracker(
             // No instance reports a document or a page that was deleted directly in ZooKeeper, and a write that drops thousands of waiters
             // notifies only some. So make the waiters that are missing read the document again.
             HashSet<string> listed = [.. document.Waiters.Select(waiter => waiter.Node)];
-            localWaiters.Resynchronize(waiter => waiter.Request.Resource.Path == resource.Path && !listed.Contains(waiter.Request.Node));
+            mailboxes.Resynchronize(mailbox => mailbox.Request.Resource.Path == resource.Path && !listed.Contains(mailbox.Request.Node));
         }
 
-        if (document.HasUnsavedRemovals || !ReferenceEquals(document.Advance(), document))
+        if (document.HasUnsavedRemovals || !ReferenceEquals(document.GrantToNextWaiters(), document))
         {
             // The document has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it has
             // probably died, so do that from here.

@@ -25,7 +25,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
 
     private readonly SessionManager _sessions;
     private readonly InstanceLiveness _liveness;
-    private readonly LocalWaiters _waiters;
+    private readonly WaiterMailboxes _mailboxes;
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _clock;
     private readonly BackgroundWork _background;
@@ -37,7 +37,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
     public DeletionWatcher(
         SessionManager sessions,
         InstanceLiveness liveness,
-        LocalWaiters waiters,
+        WaiterMailboxes mailboxes,
         CoordinationOptions options,
         TimeProvider clock,
         BackgroundWork background
@@ -45,7 +45,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
     {
         _sessions = sessions;
         _liveness = liveness;
-        _waiters = waiters;
+        _mailboxes = mailboxes;
         _options = options;
         _clock = clock;
         _background = background;
@@ -57,12 +57,12 @@ internal sealed class DeletionWatcher : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken stop)
     {
-        ZooKeeperClient client = await _sessions.ConnectedAsync(stop);
-        string session = await _liveness.GetOwnIdAsync(Deadline.After(_options.StoreDeadline, _clock));
+        ZooKeeperClient client = await _sessions.WaitForClientAsync(stop);
+        string session = await _liveness.GetOrCreateOwnIdAsync(Deadline.After(_options.StoreDeadline, _clock));
         string[] paths =
         [
             $"{InstanceLiveness.PathOf(_options.Root)}/{session}",
-            .. LeaseKind.WithWaiters.Select(kind => LeaseResource.Parent(_options.Root, kind)),
+            .. LeaseKind.WithWaiters.Select(kind => LeaseResource.DirectoryOf(_options.Root, kind)),
         ];
         var watched = new List<Watched<Stat?>>();
         try
@@ -75,14 +75,14 @@ internal sealed class DeletionWatcher : IAsyncDisposable
             if (watched[0].Value is null)
             {
                 _liveness.ForgetOwnId(session);
-                _waiters.Resynchronize(static _ => true);
+                _mailboxes.Resynchronize(static _ => true);
                 return;
             }
 
             long?[] directories = [.. watched.Skip(1).Select(znode => znode.Value?.CreatedZxid)];
             if (_directories.Zip(directories).Any(pair => pair.First is not null && pair.First != pair.Second))
             {
-                _waiters.Resynchronize(static _ => true);
+                _mailboxes.Resynchronize(static _ => true);
             }
 
             _directories = directories;

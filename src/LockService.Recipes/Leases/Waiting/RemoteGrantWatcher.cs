@@ -27,8 +27,8 @@ internal sealed class RemoteGrantWatcher(
     LeaseStore leaseStore,
     BatchedReads reads,
     CommitPipelines pipelines,
-    LocalWaiters localWaiters,
-    LeaseTable leaseTable,
+    WaiterMailboxes mailboxes,
+    LeaseExpiryTable expiryTable,
     SessionManager sessions,
     InstanceLiveness liveness,
     CoordinationOptions options,
@@ -53,27 +53,27 @@ internal sealed class RemoteGrantWatcher(
     /// session's ephemeral znode (<see cref="Waiter.Session"/>), so that it is not removed as dead. Retries until it succeeds or the waiter
     /// has left, because nothing else would report a missed grant.
     /// </summary>
-    internal void ResynchronizeInBackground(LocalWaiter waiter) =>
-        background.Start("resynchronizing a waiter", () => ResynchronizeAsync(waiter));
+    internal void ResynchronizeInBackground(WaiterMailbox mailbox) =>
+        background.Start("resynchronizing a waiter", () => ResynchronizeAsync(mailbox));
 
-    private async Task ResynchronizeAsync(LocalWaiter waiter)
+    private async Task ResynchronizeAsync(WaiterMailbox mailbox)
     {
         CancellationToken stop = _loop.Stopping;
-        while (!stop.IsCancellationRequested && localWaiters.Find(waiter.Request.Node) == waiter)
+        while (!stop.IsCancellationRequested && mailboxes.Find(mailbox.Request.Node) == mailbox)
         {
             try
             {
                 Deadline deadline = pipelines.NewDeadline();
-                string session = await liveness.GetOwnIdAsync(deadline);
-                if (waiter is { Lease: null, IsDropped: false })
+                string session = await liveness.GetOrCreateOwnIdAsync(deadline);
+                if (mailbox is { Grant: null, IsDropped: false })
                 {
                     LeaseChange change = await leaseStore.ChangeAsync(
-                        waiter.Request.Resource,
-                        current => Rebind(current, waiter.Request.Node, session),
+                        mailbox.Request.Resource,
+                        current => Rebind(current, mailbox.Request.Node, session),
                         deadline,
                         stop
                     );
-                    waiter.NotifyFrom(change.Before);
+                    mailbox.PostOutcomeFrom(change.Before);
                 }
 
                 return;
@@ -89,18 +89,18 @@ internal sealed class RemoteGrantWatcher(
     /// Reads the waiter's document after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
     /// sent the event, and that server has already applied the transaction.
     /// </summary>
-    private async Task ReadAfterNoticeAsync(ZooKeeperClient client, LocalWaiter waiter, CancellationToken stop)
+    private async Task ReadAndPostOutcomeAsync(ZooKeeperClient client, WaiterMailbox mailbox, CancellationToken stop)
     {
         try
         {
-            LeaseResource resource = waiter.Request.Resource;
+            LeaseResource resource = mailbox.Request.Resource;
             NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
             LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
-            waiter.NotifyFrom(document ?? LeaseDocument.Empty);
+            mailbox.PostOutcomeFrom(document ?? LeaseDocument.Empty);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {
-            await ResynchronizeAsync(waiter);
+            await ResynchronizeAsync(mailbox);
         }
     }
 
@@ -108,17 +108,17 @@ internal sealed class RemoteGrantWatcher(
     private static LeaseDocument Rebind(LeaseDocument document, string node, string session)
     {
         bool isOutdated = document.WaiterOf(node) is { } stored && stored.Session != session;
-        return isOutdated ? document.Update(node, waiter => waiter with { Session = session }) : document;
+        return isOutdated ? document.UpdateWaiter(node, waiter => waiter with { Session = session }) : document;
     }
 
     private async Task RunAsync(CancellationToken stop)
     {
-        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        ZooKeeperClient client = await sessions.WaitForClientAsync(stop);
         using PersistentWatch watch = await client.AddWatchAsync(GrantNotices.FolderOf(options.Root), cancellationToken: stop);
         // Create this session's ephemeral znode now, so that the first waiter is not delayed by it.
-        await liveness.GetOwnIdAsync(Deadline.After(options.StoreDeadline, clock));
+        await liveness.GetOrCreateOwnIdAsync(Deadline.After(options.StoreDeadline, clock));
         Interlocked.Increment(ref _watchCount);
-        localWaiters.Resynchronize(static _ => true);
+        mailboxes.Resynchronize(static _ => true);
         await foreach (WatchEvent report in watch.WithCancellation(stop))
         {
             if (report.Type is WatchEventType.Gap or WatchEventType.SessionEnded)
@@ -127,13 +127,13 @@ internal sealed class RemoteGrantWatcher(
             }
 
             string name = LeaseResource.NameOf(report.Path);
-            if (report.Type == WatchEventType.NodeCreated && localWaiters.Find(name) is { } waiter)
+            if (report.Type == WatchEventType.NodeCreated && mailboxes.Find(name) is { } mailbox)
             {
-                background.Start("reading a grant by another instance", () => ReadAfterNoticeAsync(client, waiter, stop));
+                background.Start("reading a grant by another instance", () => ReadAndPostOutcomeAsync(client, mailbox, stop));
             }
             else if (report.Type == WatchEventType.NodeCreated && ExpiryReminders.Parse(options.Root, report.Path) is { } lease)
             {
-                leaseTable.Prioritize(lease);
+                expiryTable.Prioritize(lease);
             }
         }
     }

@@ -13,7 +13,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <remarks>
 /// <para>
 /// Each state stands for one operation, either a write or a wait, and the outcome of that operation is the next event. Notifications that
-/// arrive during a write stay in the <see cref="LocalWaiter"/> until the next wait, so a write never has to handle them.
+/// arrive during a write stay in the <see cref="WaiterMailbox"/> until the next wait, so a write never has to handle them.
 /// </para>
 /// <para>Invariants, which <c>WaiterStateMachineTests</c> checks for every order of events:</para>
 /// <list type="number">
@@ -41,7 +41,7 @@ internal static class WaiterStateMachine
         (state, @event) switch
         {
             (WaiterState.Joining, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Task: WaiterTask.TrackHolders),
+            (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Action: WaiterBackgroundAction.TrackHolders),
             (WaiterState.Joining, WaiterEvent.Contended) => new(WaiterState.Joining),
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
             (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
@@ -52,9 +52,9 @@ internal static class WaiterStateMachine
             (WaiterState.Queued, WaiterEvent.TimedOut) => new(WaiterState.LeavingAfterTimeout),
             (WaiterState.Queued, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
             (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.PausingForDrain),
-            (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Task: WaiterTask.PublishLiveness),
-            (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Task: WaiterTask.Resynchronize),
-            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckDocument),
+            (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Action: WaiterBackgroundAction.PublishLiveness),
+            (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Action: WaiterBackgroundAction.Resynchronize),
+            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Action: WaiterBackgroundAction.CheckDocument),
 
             // A grant that commits before the withdrawal wins, although the wait has timed out.
             (WaiterState.LeavingAfterTimeout, WaiterEvent.Granted) => new(WaiterState.Delivering),
@@ -81,7 +81,10 @@ internal static class WaiterStateMachine
                 WaiterState.CleaningUpRetryable
             ),
             (WaiterState.AwaitingRetry, WaiterEvent.Stopping) => new(WaiterState.Done),
-            (WaiterState.AwaitingRetry, WaiterEvent.Reconnected) => new(WaiterState.AwaitingRetry, Task: WaiterTask.Resynchronize),
+            (WaiterState.AwaitingRetry, WaiterEvent.Reconnected) => new(
+                WaiterState.AwaitingRetry,
+                Action: WaiterBackgroundAction.Resynchronize
+            ),
 
             (WaiterState.CleaningUpRetryable or WaiterState.CleaningUpAbandoned, WaiterEvent.Completed) => new(WaiterState.Done),
 
@@ -102,10 +105,12 @@ internal static class WaiterStateMachine
 internal readonly record struct WaiterTransition(
     WaiterState State,
     WaiterResponse Response = WaiterResponse.None,
-    WaiterTask Task = WaiterTask.None
+    WaiterBackgroundAction Action = WaiterBackgroundAction.None
 );
 
-/// <summary>The operation that an acquire request is carrying out. The states up to <see cref="Delivering"/> precede the response.</summary>
+/// <summary>
+/// The operation that an acquire request is carrying out. The states up to <see cref="Delivering"/> precede the response.
+/// </summary>
 internal enum WaiterState
 {
     /// <summary>Writing: takes the lease if it is free, and otherwise joins the waiters if the client is willing to wait.</summary>
@@ -217,7 +222,7 @@ internal enum WaiterResponse
 }
 
 /// <summary>Work to start in the background. It is idempotent, and affects the state machine only through notifications.</summary>
-internal enum WaiterTask
+internal enum WaiterBackgroundAction
 {
     None,
 

@@ -9,7 +9,7 @@ namespace LockService.Recipes.Queues.Cleanup;
 /// Deletes the remaining znodes of a deleted queue, in writes of bounded size. Nothing can be added concurrently, because every write to a
 /// queue fails once the queue is deleted. The next sweep finishes an interrupted removal.
 /// </summary>
-internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipelines, BackgroundWork background)
+internal sealed class BacklogRemoval(StoreClient store, CommitPipelines pipelines, BackgroundWork background)
 {
     private const int DeletedAtOnce = 100;
 

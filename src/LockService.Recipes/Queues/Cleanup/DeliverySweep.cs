@@ -14,15 +14,15 @@ namespace LockService.Recipes.Queues.Cleanup;
 /// Periodically starts timers for the leases and delays that a stopped instance has left behind, which would otherwise never end.
 /// </summary>
 internal sealed class DeliverySweep(
-    DeliveryWriter deliveries,
+    DeliveryLifecycle deliveries,
     DelayTimers delays,
-    LeaseTable leases,
-    [FromKeyedServices(DeliverySweep.TimesZnode)] LeaseTimes times,
+    LeaseExpiryTable expiryTable,
+    [FromKeyedServices(DeliverySweep.TimesZnode)] RemainingTtlSaver ttlSaver,
     QueueStore store,
     SharedClock sharedClock
 )
 {
-    /// <summary>The znode, and the service key, of the <see cref="LeaseTimes"/> of messages.</summary>
+    /// <summary>The znode, and the service key, of the <see cref="RemainingTtlSaver"/> of messages.</summary>
     internal const string TimesZnode = "delivery-times";
 
     /// <summary>The number of delivery znodes to read in one request.</summary>
@@ -34,13 +34,13 @@ internal sealed class DeliverySweep(
     /// </summary>
     private const long MarginMs = 1_000;
 
-    private readonly SweepRounds _rounds = new(store);
+    private readonly QueueSweepRunner _runner = new(store);
 
-    /// <inheritdoc cref="SweepRounds.RunAsync" path="/returns"/>
+    /// <inheritdoc cref="QueueSweepRunner.RunAsync" path="/returns"/>
     internal async Task<SweepErrors> SweepAsync(CancellationToken cancellationToken)
     {
-        SweepErrors errors = await _rounds.RunAsync(TrackQueueAsync, cancellationToken);
-        await errors.TryAsync("the times of message leases", () => times.SweepAsync(cancellationToken));
+        SweepErrors errors = await _runner.RunAsync(TrackQueueAsync, cancellationToken);
+        await errors.TryAsync("the times of message leases", () => ttlSaver.AdoptAndSaveAsync(cancellationToken));
         return errors;
     }
 
@@ -51,7 +51,7 @@ internal sealed class DeliverySweep(
             (reader, token) => reader.ListAsync(QueueFolder.Deliveries, token),
             cancellationToken
         );
-        SegmentName[] reread = _rounds.SegmentsToInspect(delivered);
+        SegmentName[] reread = _runner.SegmentsToInspect(delivered);
         foreach (SegmentName segment in delivered)
         {
             await TrackDeliveriesAsync(tree, segment, reread.Contains(segment), cancellationToken);
@@ -74,7 +74,7 @@ internal sealed class DeliverySweep(
         // the delay.
         IEnumerable<MessageName> untimed =
         [
-            .. content.On(QueueFolder.Leased).Where(name => !leases.IsObserved(tree.Delivery(name))),
+            .. content.On(QueueFolder.Leased).Where(name => !expiryTable.IsTracked(tree.Delivery(name))),
             .. content.In(MessageState.Delayed).Where(name => rereadsTracked || !delays.Contains(tree.Delivery(name))),
         ];
         foreach (MessageName[] names in untimed.Chunk(ReadAtOnce))
@@ -93,7 +93,7 @@ internal sealed class DeliverySweep(
                 else if (record.State == DeliveryState.Delayed && !sharedClock.IsUnreadable)
                 {
                     // With an unreadable clock this would throw, and the remaining leases of the queue would never be tracked.
-                    await sharedClock.KnownAsync(cancellationToken);
+                    await sharedClock.EnsureSynchronizedAsync(cancellationToken);
                     long left = Math.Clamp(record.DueAt + MarginMs - sharedClock.Now, 0, record.LeaseMs);
                     delays.Add(tree.Delivery(name), version, TimeSpan.FromMilliseconds(left));
                 }

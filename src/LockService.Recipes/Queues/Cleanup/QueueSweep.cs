@@ -28,10 +28,10 @@ internal sealed class QueueSweep(
     /// <summary>The number of a queue's key shards that are cleaned concurrently, so that their round trips overlap.</summary>
     private const int ShardsAtOnce = 32;
 
-    private readonly SweepRounds _rounds = new(store);
+    private readonly QueueSweepRunner _runner = new(store);
 
-    /// <inheritdoc cref="SweepRounds.RunAsync" path="/returns"/>
-    internal Task<SweepErrors> SweepAsync(CancellationToken cancellationToken) => _rounds.RunAsync(CleanUpAsync, cancellationToken);
+    /// <inheritdoc cref="QueueSweepRunner.RunAsync" path="/returns"/>
+    internal Task<SweepErrors> SweepAsync(CancellationToken cancellationToken) => _runner.RunAsync(CleanUpAsync, cancellationToken);
 
     private async Task CleanUpAsync(QueueTree tree, CancellationToken cancellationToken)
     {
@@ -46,7 +46,7 @@ internal sealed class QueueSweep(
                     return found;
                 }
 
-                return await StoreReader.GetLatestAsync(client, tree.Tail, token);
+                return await StoreClient.GetLatestAsync(client, tree.Tail, token);
             },
             cancellationToken
         );
@@ -68,7 +68,7 @@ internal sealed class QueueSweep(
         );
         if (record.HasTtl)
         {
-            foreach (SegmentName segment in _rounds.SegmentsToInspect(segments))
+            foreach (SegmentName segment in _runner.SegmentsToInspect(segments))
             {
                 await ttls.ExpireNowAsync(tree, segment, cancellationToken);
             }
@@ -164,7 +164,7 @@ internal sealed class QueueSweep(
                 string? originalId = await reader.FindOriginalAsync(key, sharedClock.Now, cancellationToken);
                 return originalId is not null;
             }
-            catch (WrongKindException)
+            catch (UnreadableDataException)
             {
                 return true;
             }

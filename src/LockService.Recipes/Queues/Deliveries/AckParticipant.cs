@@ -9,13 +9,15 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queues.Deliveries;
 
 /// <summary>Acknowledges messages in a transaction on several resources.</summary>
-/// <remarks><paramref name="find"/> reads the deliveries whose leases are still held, and returns null if the queue does not exist.</remarks>
+/// <remarks>
+/// <paramref name="find"/> reads the deliveries whose leases are still held, and returns null if the queue does not exist.
+/// </remarks>
 internal sealed class AckParticipant(
-    CachedQueue queue,
+    QueueTailCache tailCache,
     QueueWriter writer,
-    DeliveryWriter deliveries,
+    DeliveryLifecycle deliveries,
     Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)?>> find
-) : TransactionParticipant($"{queue.Pointer}/leases")
+) : TransactionParticipant($"{tailCache.Pointer}/leases")
 {
     private readonly List<DeliveryTransition> _transitions = [];
     private (QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)? _found;

@@ -24,7 +24,9 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// </para>
 /// <para>The loop reads in these cases, and otherwise leases straight from the window:</para>
 /// <list type="number">
-/// <item>The window is less fresh than the requests need (<see cref="WindowFreshness"/>), or has been reset. It is <em>refreshed</em>.</item>
+/// <item>
+/// The window is less fresh than the requests need (<see cref="WindowFreshness"/>), or has been reset. It is <em>refreshed</em>.
+/// </item>
 /// <item>The window has run out of messages, but the queue has more. The next segment is <em>loaded</em>.</item>
 /// <item>A write conflicted. The cached messages are <em>reloaded</em>, or the window is reset.</item>
 /// <item>A quota rejected a write. The loop reads which quota the queue is entitled to.</item>
@@ -38,7 +40,7 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// </para>
 /// </remarks>
 internal sealed class DequeueLoop(
-    CachedQueue queue,
+    QueueTailCache tailCache,
     QueueInbox inbox,
     ReadyWindow window,
     MessageLeaser leaser,
@@ -126,7 +128,7 @@ internal sealed class DequeueLoop(
             _running = true;
         }
 
-        _watcher ??= new QueueWatcher(queue, inbox, store, background, clock, IsWanted);
+        _watcher ??= new QueueWatcher(tailCache, inbox, store, background, clock, IsWanted);
 
         // Start returns true if the queue was not being watched. Changes by other instances may then have been missed, so the loop must
         // re-read the queue.
@@ -243,9 +245,9 @@ internal sealed class DequeueLoop(
         window.CatchUp();
 
         // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
-        using Turn turn = turns.Begin(queue.Pointer + ResourceName.Reserved);
+        using Turn turn = turns.Begin(tailCache.Pointer + ResourceName.Reserved);
         await WaitForTurnAsync(turn);
-        while (await FindReadyAsync(requests, needed, retriesFirst: isFull) is (VersionedTail tail, List<ReadyMessage> ready))
+        while (await TakeReadyAsync(requests, needed, retriesFirst: isFull) is (VersionedTail tail, List<ReadyMessage> ready))
         {
             // A redelivery needs no capacity, and may be the only way to free some. So in a full store, redeliveries go first,
             // and do not share a write with first deliveries.
@@ -285,7 +287,7 @@ internal sealed class DequeueLoop(
                 window.Reset();
             }
 
-            requests.KeepPending(clock);
+            requests.PruneToPending(clock);
         }
 
         return requests.Count == 0;
@@ -321,7 +323,7 @@ internal sealed class DequeueLoop(
 
     /// <summary>Takes the first ready messages out of the window, reading as much of the queue as that needs.</summary>
     /// <returns>Null if no request is pending, or the queue is empty, missing or paused. The watcher then reports any change.</returns>
-    private async Task<(VersionedTail, List<ReadyMessage>)?> FindReadyAsync(
+    private async Task<(VersionedTail, List<ReadyMessage>)?> TakeReadyAsync(
         List<PendingDequeue> requests,
         WindowFreshness needed,
         bool retriesFirst
@@ -343,7 +345,7 @@ internal sealed class DequeueLoop(
 
             if (tail is null)
             {
-                requests.KeepPending(clock);
+                requests.PruneToPending(clock);
                 continue;
             }
 
@@ -360,7 +362,7 @@ internal sealed class DequeueLoop(
                 needed = WindowFreshness.Synced;
             }
 
-            requests.KeepPending(clock);
+            requests.PruneToPending(clock);
         }
 
         return null;
@@ -456,7 +458,8 @@ internal sealed class DequeueLoop(
     /// The queue's latest known tail; null if the window has not been loaded since its last reset, or was loaded for a queue that has since
     /// been deleted.
     /// </summary>
-    private VersionedTail? CurrentTail() => queue.Tail is { } tail && tail.Tree.Incarnation == window.Tail?.Tree.Incarnation ? tail : null;
+    private VersionedTail? CurrentTail() =>
+        tailCache.Tail is { } tail && tail.Tree.Incarnation == window.Tail?.Tree.Incarnation ? tail : null;
 
     /// <summary>Waits for a signal, the first request's timeout, or the poll interval.</summary>
     private async Task WaitAsync(List<PendingDequeue> requests, Task signal)

@@ -18,7 +18,7 @@ namespace LockService.Recipes.Queues.Dequeueing;
 
 /// <summary>Leases messages in one transaction and completes the dequeue requests that they were assigned to.</summary>
 internal sealed class MessageLeaser(
-    DeliveryWriter deliveries,
+    DeliveryLifecycle deliveries,
     QueueStore store,
     StoreQuotas quotas,
     SharedClock sharedClock,
@@ -87,7 +87,7 @@ internal sealed class MessageLeaser(
         {
             if (rejectsOverLimit)
             {
-                requests.Reject(e);
+                requests.FailOrIsolate(e);
             }
 
             return LeasingResult.OverLimit;
@@ -164,7 +164,7 @@ internal sealed class MessageLeaser(
                 .GroupBy(message => message.Request)
         )
         {
-            perRequest.Key.Record!.AddTo(write, QueueOutcome.Of(perRequest.Select(message => message.Id.ToLeaseId())));
+            perRequest.Key.Record!.AddTo(write, QueueOutcomeSerializer.Of(perRequest.Select(message => message.Id.ToLeaseId())));
         }
     }
 

@@ -10,14 +10,14 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// Watches a queue for changes by other instances while this instance has dequeue requests. All requests share two watches: one on the tail
 /// and one on <see cref="QueueTree.Returns"/>. At most one watch loop runs at a time.
 /// </summary>
-/// <param name="queue">The queue.</param>
+/// <param name="tailCache">The queue.</param>
 /// <param name="inbox">Receives the state after every read, or only a signal if the queue does not exist.</param>
 /// <param name="store">Retries the reads.</param>
 /// <param name="background">Runs the loop.</param>
 /// <param name="clock">Times the pauses.</param>
 /// <param name="isWanted">Returns whether the queue must still be watched. No lock is held.</param>
 internal sealed class QueueWatcher(
-    CachedQueue queue,
+    QueueTailCache tailCache,
     QueueInbox inbox,
     QueueStore store,
     BackgroundWork background,
@@ -125,9 +125,9 @@ internal sealed class QueueWatcher(
         CancellationToken cancellationToken
     )
     {
-        if (await queue.GetOrFindAsync(client, cancellationToken) is not { } tail)
+        if (await tailCache.GetOrFindAsync(client, cancellationToken) is not { } tail)
         {
-            Watched<Stat?> creation = await client.WatchExistsAsync(queue.Pointer, cancellationToken);
+            Watched<Stat?> creation = await client.WatchExistsAsync(tailCache.Pointer, cancellationToken);
             if (creation.Value is null)
             {
                 return ([creation.Watch], null);
@@ -148,12 +148,12 @@ internal sealed class QueueWatcher(
         {
             if (await Task.WhenAll(reads) is not [{ } tailNode, { } returns])
             {
-                queue.Invalidate(tail);
+                tailCache.Invalidate(tail);
                 return ([], null);
             }
 
             tail = VersionedTail.From(tail.Tree, tailNode.Value);
-            queue.Update(tail);
+            tailCache.Update(tail);
             reads = [];
             return ([tailNode.Watch, returns.Watch], new QueueUpdate.Watched(client, tail, returns.Value.Stat.Version));
         }

@@ -31,7 +31,13 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// their updates in <see cref="CatchUp"/>. Loading a segment does not advance the tail that the window describes, so a stream of changes
 /// cannot keep the loop loading forever.</para>
 /// </remarks>
-internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueIndexWatcher indexWatcher, TtlTimers ttls, QueueStore store)
+internal sealed class ReadyWindow(
+    QueueTailCache tailCache,
+    QueueInbox inbox,
+    QueueIndexWatcher indexWatcher,
+    TtlTimers ttls,
+    QueueStore store
+)
 {
     /// <summary>
     /// The limit on cached messages per priority. Messages that this instance enqueues beyond the limit are not cached, and are read from
@@ -53,7 +59,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
     private readonly long[] _bound = new long[MessageName.Priorities];
     private readonly long[] _next = new long[MessageName.Priorities];
     private readonly MessageGroups _groups = new();
-    private readonly SegmentGroups _segmentGroups = new();
+    private readonly SegmentGroupCache _segmentGroups = new();
 
     /// <summary>
     /// The version of <see cref="QueueTree.Returns"/> that the window reflects: the version at the last reset, plus this instance's returns
@@ -96,7 +102,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
         ApplyUpdates();
 
         // Take the tail after the updates. It then includes every message that was enqueued before the messages that the updates have added.
-        if (queue.Tail is { } tail && tail.Tree.Incarnation == Tail?.Tree.Incarnation)
+        if (tailCache.Tail is { } tail && tail.Tree.Incarnation == Tail?.Tree.Incarnation)
         {
             SetTail(tail);
         }
@@ -178,7 +184,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
         }
 
         SetTail(VersionedTail.From(tree, node));
-        queue.Update(Tail);
+        tailCache.Update(Tail);
         foreach (MessageName head in heads)
         {
             _bound[head.Priority] = Math.Min(_bound[head.Priority], head.Number);
@@ -198,7 +204,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
     {
         // This instance's changes from here on are applied on top of the read.
         inbox.StartCollecting();
-        while (await queue.GetOrFindAsync(client, cancellationToken) is { } tail)
+        while (await tailCache.GetOrFindAsync(client, cancellationToken) is { } tail)
         {
             // Sync on a new session too, because its server may lag behind the server from which the window was loaded.
             Task sync = Task.CompletedTask;
@@ -221,7 +227,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
             {
                 NodeData returns = result.Data(1) ?? throw tail.Tree.Damaged(tail.Tree.Returns);
                 tail = VersionedTail.From(tail.Tree, node);
-                queue.Update(tail);
+                tailCache.Update(tail);
                 int ownReturns = inbox.CountReturns(after: _returnsZxid, upTo: returns.Stat.ModifiedZxid);
                 if (!Knows(client, tail) || returns.Stat.Version != unchecked(_returnsVersion + ownReturns))
                 {
@@ -238,7 +244,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
                 return true;
             }
 
-            queue.Invalidate(tail);
+            tailCache.Invalidate(tail);
         }
 
         Reset();
@@ -456,7 +462,7 @@ internal sealed class ReadyWindow(CachedQueue queue, QueueInbox inbox, QueueInde
 
     /// <summary>
     /// Reads the group znodes of the loaded messages to find which groups are blocked. If the message that blocks a group is itself ready
-    /// but not a retry, it is added to the window at once. It may be in a segment that is skipped (<see cref="SegmentGroups"/>),
+    /// but not a retry, it is added to the window at once. It may be in a segment that is skipped (<see cref="SegmentGroupCache"/>),
     /// so the group could otherwise wait forever.
     /// </summary>
     private async Task FindBlockedGroupsAsync(

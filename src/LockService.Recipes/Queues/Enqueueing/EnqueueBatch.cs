@@ -24,7 +24,7 @@ internal sealed class EnqueueBatch(
     QueueTree tree,
     VersionedTail? tail,
     long capacity,
-    IReadOnlyDictionary<string, StoredKey> storedKeys,
+    IReadOnlyDictionary<string, StoredDeduplicationKey> storedKeys,
     long now
 )
 {
@@ -75,7 +75,7 @@ internal sealed class EnqueueBatch(
         var results = new EnqueueResult[request.Messages.Count];
         for (int i = 0; i < results.Length; i++)
         {
-            results[i] = Number(request.Messages[i], request.Account);
+            results[i] = AssignNumber(request.Messages[i], request.Account);
         }
 
         request.Results = results;
@@ -98,7 +98,7 @@ internal sealed class EnqueueBatch(
         };
         Invariant.Check(
             record.Enqueued - before.Enqueued == _messages.Count,
-            "Numbers have no gaps; QueueCapacity counts messages by them."
+            "Numbers have no gaps; QueueLengthLimiter counts messages by them."
         );
         NewTail = VersionedTail.AfterWrite(Tree, tail, record);
         writer.AddTail(write, tail, NewTail);
@@ -133,7 +133,7 @@ internal sealed class EnqueueBatch(
         {
             using AtomicWrite.ChargeScope charge = write.ChargeTo(account, QuotaClass.Data);
             byte[] data = Deduplication.DataOf(id, windowEnd);
-            if (storedKeys.TryGetValue(path, out StoredKey? expired))
+            if (storedKeys.TryGetValue(path, out StoredDeduplicationKey? expired))
             {
                 write.SetData(path, data, expired.Version);
             }
@@ -145,7 +145,7 @@ internal sealed class EnqueueBatch(
 
         foreach (PendingEnqueue request in _requests)
         {
-            request.Record?.AddTo(write, QueueOutcome.OfEnqueue(request.Results));
+            request.Record?.AddTo(write, QueueOutcomeSerializer.OfEnqueue(request.Results));
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class EnqueueBatch(
         + request.KeyPaths(tree).Distinct().Count(key => OriginalOf(key) is null);
 
     /// <summary>Assigns the next number to a message, unless it is a duplicate.</summary>
-    private EnqueueResult Number(NewMessage message, string? account)
+    private EnqueueResult AssignNumber(NewMessage message, string? account)
     {
         string? key = message.DeduplicationKey is { } text ? Deduplication.PathOf(Tree, text) : null;
         if (key is not null && OriginalOf(key) is { } originalId)
@@ -199,7 +199,7 @@ internal sealed class EnqueueBatch(
             return added.Id;
         }
 
-        StoredKey? stored = storedKeys.GetValueOrDefault(key);
+        StoredDeduplicationKey? stored = storedKeys.GetValueOrDefault(key);
         return stored?.Original is { } original && _acknowledged.Contains(original) ? null : stored?.OriginalId;
     }
 }

@@ -17,9 +17,9 @@ namespace LockService.Recipes.Queues.Enqueueing;
 /// requests' deadlines pass. The batching loop owns all state, unless a transaction has exclusive access.
 /// </remarks>
 internal sealed class EnqueueBatcher(
-    CachedQueue queue,
+    QueueTailCache tailCache,
     QueueInbox inbox,
-    QueueCapacity capacity,
+    QueueLengthLimiter lengthLimiter,
     EnqueueWriter writer,
     TurnTaking turns,
     BackgroundWork background,
@@ -66,7 +66,7 @@ internal sealed class EnqueueBatcher(
 
     protected override void Fail(Exception failure)
     {
-        queue.Invalidate(queue.Tail);
+        tailCache.Invalidate(tailCache.Tail);
         base.Fail(failure);
     }
 
@@ -75,8 +75,8 @@ internal sealed class EnqueueBatcher(
     {
         // Most deduplication keys are new, so the keys are read only after a write has failed on one of them.
         bool readsKeys = false;
-        using Turn turn = turns.Begin(queue.Pointer);
-        while (CurrentBatch.KeepPending(Clock))
+        using Turn turn = turns.Begin(tailCache.Pointer);
+        while (CurrentBatch.PruneToPending(Clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
             bool hasWaited = await turn.WaitAsync(deadline);
@@ -162,12 +162,12 @@ internal sealed class EnqueueBatcher(
     /// <returns>Null if a deduplication key is unreadable. The requests with that key have then failed, and the others try again.</returns>
     private async Task<EnqueueBatch?> TryNewBatchAsync(bool readsKeys, Deadline deadline)
     {
-        VersionedTail? tail = await queue.GetOrFindAsync(deadline);
+        VersionedTail? tail = await tailCache.GetOrFindAsync(deadline);
         try
         {
             return await NewBatchAsync(tail, CurrentBatch, readsKeys, deadline);
         }
-        catch (WrongKindException e) when (tail is not null)
+        catch (UnreadableDataException e) when (tail is not null)
         {
             List<PendingEnqueue> affected = CurrentBatch.FindAll(request => request.KeyPaths(tail.Tree).Contains(e.Znode));
             if (affected.Count == 0)
@@ -183,7 +183,7 @@ internal sealed class EnqueueBatcher(
     /// <summary>Catches up after a wait for other instances. Returns false if no request is pending any more.</summary>
     private async Task<bool> BeginTurnAsync(Deadline deadline)
     {
-        await queue.RefreshAsync(deadline);
+        await tailCache.RefreshAsync(deadline);
 
         // A turn is only one write, so include the requests that arrived while this writer waited for it. But they would starve an
         // isolated request, which is written last.
@@ -192,7 +192,7 @@ internal sealed class EnqueueBatcher(
             ExtendBatch();
         }
 
-        return CurrentBatch.KeepPending(Clock);
+        return CurrentBatch.PruneToPending(Clock);
     }
 
     /// <returns>Null if the write exceeds a limit. The requests that have not failed then try again.</returns>
@@ -204,7 +204,7 @@ internal sealed class EnqueueBatcher(
         }
         catch (CoordinationException e) when (e.IsOverLimit())
         {
-            batch.Requests.ToList().Reject(e);
+            batch.Requests.ToList().FailOrIsolate(e);
             return null;
         }
     }
@@ -214,23 +214,23 @@ internal sealed class EnqueueBatcher(
     {
         if (conflict is { Error: ErrorCode.BadVersion, Reread: [{ } tail] })
         {
-            queue.Update(tree, tail);
+            tailCache.Update(tree, tail);
             return;
         }
 
-        await queue.FindAsync(deadline);
+        await tailCache.ReadAndCacheAsync(deadline);
     }
 
     private void RejectAsFull(List<PendingEnqueue> requests, EnqueueBatch batch)
     {
         foreach (PendingEnqueue request in requests)
         {
-            request.TrySetException(new QueueFullException(queue.Name, batch.MaxLength));
+            request.TrySetException(new QueueFullException(tailCache.Name, batch.MaxLength));
         }
     }
 
     /// <summary>Creates the participant through which a transaction enqueues to this queue.</summary>
-    internal EnqueueParticipant NewParticipant() => writer.NewParticipant(this, queue);
+    internal EnqueueParticipant NewParticipant() => writer.NewParticipant(this, tailCache);
 
     /// <summary>Starts an attempt. Counts the queue's messages if the requests may not fit.</summary>
     /// <param name="tail">The queue's tail, which may be stale; null if the queue does not exist.</param>
@@ -248,22 +248,22 @@ internal sealed class EnqueueBatcher(
     )
     {
         long wanted = requests.Sum(request => (long)request.Messages.Count);
-        long free = tail is null ? wanted : capacity.KnownCapacity(tail);
+        long free = tail is null ? wanted : lengthLimiter.KnownCapacity(tail);
         if (free < wanted)
         {
-            (VersionedTail Tail, long Capacity)? counted = await capacity.CountAsync(wanted, deadline);
+            (VersionedTail Tail, long Capacity)? counted = await lengthLimiter.CountAndReclaimAsync(wanted, deadline);
             tail = counted?.Tail;
             free = counted?.Capacity ?? wanted;
         }
 
         IReadOnlyList<PendingEnqueue> withKeysToRead = readsKeys || free < wanted ? requests : [];
-        return await writer.NewBatchAsync(queue.Name, tail, free, withKeysToRead, deadline);
+        return await writer.NewBatchAsync(tailCache.Name, tail, free, withKeysToRead, deadline);
     }
 
     /// <summary>Caches the new tail, starts the messages' delay and TTL timers, and notifies local consumers. Thread-safe.</summary>
     internal void OnCommitted(EnqueueBatch batch, CommitResult result)
     {
-        queue.Update(batch.NewTail);
+        tailCache.Update(batch.NewTail);
         writer.OnCommitted(batch);
         inbox.Post(new QueueUpdate.Enqueued(batch.Tree.Incarnation, batch.Messages, result.CommittedAtMs));
     }

@@ -11,8 +11,8 @@ namespace LockService.Recipes.Queues.Enqueueing;
 /// <summary>
 /// Enqueues messages as part of a multi-resource transaction, with exclusive access to the queue's <see cref="EnqueueBatcher"/>.
 /// </summary>
-internal sealed class EnqueueParticipant(EnqueueBatcher batcher, CachedQueue queue, QueueWriter writer)
-    : TransactionParticipant(queue.Pointer)
+internal sealed class EnqueueParticipant(EnqueueBatcher batcher, QueueTailCache tailCache, QueueWriter writer)
+    : TransactionParticipant(tailCache.Pointer)
 {
     private readonly List<PendingEnqueue> _wanted = [];
     private EnqueueBatch _batch = null!;
@@ -42,7 +42,7 @@ internal sealed class EnqueueParticipant(EnqueueBatcher batcher, CachedQueue que
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        VersionedTail? tail = await queue.FindAsync(deadline);
+        VersionedTail? tail = await tailCache.ReadAndCacheAsync(deadline);
         _batch = await batcher.NewBatchAsync(tail, _wanted, readsKeys: true, deadline);
     }
 

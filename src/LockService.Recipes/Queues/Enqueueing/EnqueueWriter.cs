@@ -27,7 +27,7 @@ internal sealed class EnqueueWriter(
     internal int SafeBytes => writer.SafeBytes;
 
     /// <inheritdoc cref="EnqueueBatcher.NewParticipant"/>
-    internal EnqueueParticipant NewParticipant(EnqueueBatcher batcher, CachedQueue queue) => new(batcher, queue, writer);
+    internal EnqueueParticipant NewParticipant(EnqueueBatcher batcher, QueueTailCache tailCache) => new(batcher, tailCache, writer);
 
     /// <summary>
     /// Starts an attempt, after reading the deduplication keys of <paramref name="requests"/>. A null tail creates the queue.
@@ -42,11 +42,15 @@ internal sealed class EnqueueWriter(
     {
         QueueTree tree = tail?.Tree ?? QueueTree.New(store.Root, name);
         string[] paths = tail is null ? [] : [.. requests.SelectMany(request => request.KeyPaths(tree)).Distinct()];
-        var keys = new Dictionary<string, StoredKey>();
+        var keys = new Dictionary<string, StoredDeduplicationKey>();
         foreach (string[] chunk in paths.Chunk(KeysAtOnce))
         {
-            StoredKey?[] found = await store.ReadAsync(tree, (reader, token) => ReadKeysAsync(reader, tree, chunk, token), deadline);
-            foreach ((string path, StoredKey? key) in chunk.Zip(found))
+            StoredDeduplicationKey?[] found = await store.ReadAsync(
+                tree,
+                (reader, token) => ReadKeysAsync(reader, tree, chunk, token),
+                deadline
+            );
+            foreach ((string path, StoredDeduplicationKey? key) in chunk.Zip(found))
             {
                 if (key is not null)
                 {
@@ -95,12 +99,17 @@ internal sealed class EnqueueWriter(
 
     /// <summary>Reads deduplication keys and looks for their messages, all concurrently.</summary>
     /// <returns>Null for each key that does not exist.</returns>
-    private async Task<StoredKey?[]> ReadKeysAsync(QueueReader reader, QueueTree tree, string[] paths, CancellationToken cancellationToken)
+    private async Task<StoredDeduplicationKey?[]> ReadKeysAsync(
+        QueueReader reader,
+        QueueTree tree,
+        string[] paths,
+        CancellationToken cancellationToken
+    )
     {
         NodeData?[] nodes = await reader.GetDataAsync(paths, latest: true, cancellationToken);
         return await Task.WhenAll(paths.Zip(nodes, InterpretAsync));
 
-        async Task<StoredKey?> InterpretAsync(string path, NodeData? node)
+        async Task<StoredDeduplicationKey?> InterpretAsync(string path, NodeData? node)
         {
             if (node is null)
             {
@@ -112,14 +121,14 @@ internal sealed class EnqueueWriter(
             {
                 id = await reader.FindOriginalAsync(node, sharedClock.Now, cancellationToken);
             }
-            catch (WrongKindException e)
+            catch (UnreadableDataException e)
             {
                 // The path lets the batcher fail only the requests that have this key.
-                throw new WrongKindException(e.Message) { Znode = path };
+                throw new UnreadableDataException(e.Message) { Znode = path };
             }
 
             bool lastsUntilAcked = Deduplication.Parse(node.Data) is { ExpiresAt: 0 };
-            return new StoredKey(
+            return new StoredDeduplicationKey(
                 node.Stat.Version,
                 id,
                 id is not null && lastsUntilAcked ? DeliveryId.MessageOf(tree.Incarnation, id) : null

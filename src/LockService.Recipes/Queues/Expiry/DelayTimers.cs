@@ -140,7 +140,7 @@ internal sealed class DelayTimers : IAsyncDisposable
                 _timed.TryRemove(new(path, version));
             }
         }
-        catch (WrongKindException)
+        catch (UnreadableDataException)
         {
             // Retries cannot help. The sweep finds the delay again once the queue is readable.
             _timed.TryRemove(new(path, version));

@@ -104,7 +104,7 @@ internal sealed class TtlTimers : IAsyncDisposable
         MessageName[] expiring = [.. messages.Where(message => message.ExpiresAt != 0)];
         if (expiring.Length > 0)
         {
-            await _sharedClock.KnownAsync(cancellationToken);
+            await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
         }
 
         foreach (MessageName message in expiring)
@@ -128,7 +128,7 @@ internal sealed class TtlTimers : IAsyncDisposable
             return 0;
         }
 
-        await _sharedClock.KnownAsync(cancellationToken);
+        await _sharedClock.EnsureSynchronizedAsync(cancellationToken);
         long now = _sharedClock.Now;
         long? nextPass = expiring.Where(name => !name.HasExpired(now)).Min(name => (long?)name.ExpiresAt);
         MessageName[] expired = [.. content.Expired(now)];

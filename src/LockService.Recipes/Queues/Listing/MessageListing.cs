@@ -16,8 +16,8 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
     /// <summary>The number of messages to read in one request.</summary>
     private const int ReadAtOnce = 20;
 
-    /// <inheritdoc cref="QueueMessages.ListAsync"/>
-    internal Task<Page<SeenMessage>?> ReadAsync(
+    /// <inheritdoc cref="MessageAdminRecipe.ListAsync"/>
+    internal Task<Page<ListedMessage>?> ReadAsync(
         string name,
         MessageState state,
         string after,
@@ -36,7 +36,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                 QueueReader reader = store.ReaderOf(client, tree);
                 SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, token);
                 SegmentSizes sizes = await reader.ReadSizesAsync(segments, token);
-                var found = new List<SeenMessage>();
+                var found = new List<ListedMessage>();
                 long bytes = 0;
                 foreach (SegmentName segment in segments.Where(segment => sizes.Of(state, segment) > 0 && !IsBefore(segment, last)))
                 {
@@ -48,12 +48,12 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     // Read one more than the limit to find out whether there is a next page.
                     foreach (MessageName[] chunk in names.Chunk(Math.Min(ReadAtOnce, limit + 1 - found.Count)))
                     {
-                        foreach (SeenMessage message in await ReadAsync(reader, tree, chunk, state, token))
+                        foreach (ListedMessage message in await ReadAsync(reader, tree, chunk, state, token))
                         {
                             bytes += message.Body.Length + message.Deliveries.Sum(delivery => delivery.Reason?.Length ?? 0);
                             if (found.Count == limit || (bytes > MaxResponseBytes && found.Count > 0))
                             {
-                                return new Page<SeenMessage>(found, found[^1].MessageId);
+                                return new Page<ListedMessage>(found, found[^1].MessageId);
                             }
 
                             found.Add(message);
@@ -61,14 +61,14 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     }
                 }
 
-                return new Page<SeenMessage>(found, null);
+                return new Page<ListedMessage>(found, null);
             },
             cancellationToken
         );
 
     /// <summary>Reads one message. The result reflects every change that was acknowledged before the call.</summary>
     /// <returns>Null if the message or the queue does not exist.</returns>
-    internal Task<SeenMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken) =>
+    internal Task<ListedMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken) =>
         store.ReadAsync(
             async (client, token) =>
             {
@@ -82,7 +82,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     return null;
                 }
 
-                List<SeenMessage> found = await ReadAsync(store.ReaderOf(client, tree), tree, [message], state: null, token);
+                List<ListedMessage> found = await ReadAsync(store.ReaderOf(client, tree), tree, [message], state: null, token);
                 return found.SingleOrDefault();
             },
             cancellationToken
@@ -92,7 +92,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         last is { } seen && (segment.Priority > seen.Priority || (segment.Priority == seen.Priority && segment.Index < seen.Segment.Index));
 
     /// <summary>Reads messages. Omits deleted messages, and expired messages unless a consumer still has them leased.</summary>
-    private async Task<List<SeenMessage>> ReadAsync(
+    private async Task<List<ListedMessage>> ReadAsync(
         QueueReader reader,
         QueueTree tree,
         MessageName[] names,
@@ -106,7 +106,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         NodeData?[] found = await bodies;
         NodeData?[] seen = await deliveries;
         long now = await ttls.ObserveAsync(tree, names, cancellationToken);
-        var messages = new List<SeenMessage>();
+        var messages = new List<ListedMessage>();
         for (int i = 0; i < names.Length; i++)
         {
             // An unreadable record fails a request for its message, but not a list.
@@ -121,7 +121,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
 
                 if (delivery is { State: DeliveryState.Delayed })
                 {
-                    await sharedClock.KnownAsync(cancellationToken);
+                    await sharedClock.EnsureSynchronizedAsync(cancellationToken);
                 }
 
                 messages.Add(Show(tree, names[i], MessageContent.Of(names[i], message), delivery, state));
@@ -131,7 +131,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         return messages;
     }
 
-    private SeenMessage Show(QueueTree tree, MessageName name, MessageContent content, DeliveryRecord? delivery, MessageState? state) =>
+    private ListedMessage Show(QueueTree tree, MessageName name, MessageContent content, DeliveryRecord? delivery, MessageState? state) =>
         new(
             DeliveryId.MessageId(tree.Incarnation, name),
             state ?? DeliveryRecord.StateOf(delivery),

@@ -18,7 +18,7 @@ internal sealed class QueueListing(
     TtlTimers ttls,
     QueueStore store,
     DirectoryIndexes indexes,
-    UnreadableLog unreadable,
+    UnreadableDataLogger unreadable,
     SharedClock sharedClock
 )
 {
@@ -35,7 +35,7 @@ internal sealed class QueueListing(
         store.ReadAsync((client, token) => ReadAsync(client, name, latest: true, token), cancellationToken);
 
     /// <summary>Reads a page of queues, sorted by name, after a sync.</summary>
-    internal Task<Page<QueueState>> ReadAsync(ListPage page, CancellationToken cancellationToken) =>
+    internal Task<Page<QueueState>> ReadAsync(PageRequest page, CancellationToken cancellationToken) =>
         store.ReadAsync(
             (client, token) =>
                 page.ReadAsync(
@@ -65,7 +65,7 @@ internal sealed class QueueListing(
     private async Task<QueueState?> ReadOrReportAsync(
         ZooKeeperClient client,
         string name,
-        ListPage page,
+        PageRequest page,
         CancellationToken cancellationToken
     )
     {
@@ -73,7 +73,7 @@ internal sealed class QueueListing(
         {
             return await ReadAsync(client, name, latest: false, cancellationToken);
         }
-        catch (WrongKindException e) when (e.Znode is not null)
+        catch (UnreadableDataException e) when (e.Znode is not null)
         {
             unreadable.Report(e.Znode, e.Message);
             page.AddUnreadable(name, e.Message);
@@ -90,7 +90,7 @@ internal sealed class QueueListing(
         }
 
         TailRecord record = TailRecord.TryParse(tail.Data)
-            ?? throw new WrongKindException(TailRecord.UnreadableError) { Znode = tree.Tail };
+            ?? throw new UnreadableDataException(TailRecord.UnreadableError) { Znode = tree.Tail };
         QueueReader reader = store.ReaderOf(client, tree);
 
         // An acknowledgement restarts the time without progress, and so does a resume.

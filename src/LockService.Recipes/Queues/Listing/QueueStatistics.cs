@@ -28,7 +28,7 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
         while (after is not null)
         {
             (IReadOnlyList<QueueState> page, after) = await listing.ReadAsync(
-                new ListPage("", after, ListPage.MaxLimit),
+                new PageRequest("", after, PageRequest.MaxLimit),
                 cancellationToken
             );
             foreach (IGrouping<string, QueueState> queues in page.GroupBy(queue => labels.Find(queue.Name) ?? ""))

@@ -6,7 +6,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queues.Reading;
 
 /// <summary>Reads the znodes of one queue on one session, through <see cref="BatchedReads"/> and by default without a sync.</summary>
-internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, ZooKeeperClient client, QueueTree tree) : IRetryReader
+internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unreadable, ZooKeeperClient client, QueueTree tree)
+    : IRetryReader
 {
     /// <summary>The number of directories whose sizes are read in one request.</summary>
     private const int SizesAtOnce = 500;
@@ -116,7 +117,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
             {
                 messages.Add(new ReadyMessage(name, VersionedDelivery.From(name, node)));
             }
-            catch (WrongKindException e)
+            catch (UnreadableDataException e)
             {
                 unreadable.Report(tree.Delivery(name), e.Message);
             }
@@ -129,7 +130,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     /// Given the znode of a deduplication key, returns the id of the earlier message that a new message with this key would duplicate.
     /// Returns null if the key has expired, so that it may be used again.
     /// </summary>
-    /// <exception cref="WrongKindException">The key is unreadable.</exception>
+    /// <exception cref="UnreadableDataException">The key is unreadable.</exception>
     internal async Task<string?> FindOriginalAsync(NodeData key, long now, CancellationToken cancellationToken)
     {
         (string messageId, long expiresAt) = ParseKey(key);
@@ -163,7 +164,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
     }
 
     private static (string MessageId, long ExpiresAt) ParseKey(NodeData key) =>
-        Deduplication.Parse(key.Data) ?? throw WrongKindException.UnreadableRecord("a deduplication key");
+        Deduplication.Parse(key.Data) ?? throw UnreadableDataException.UnreadableRecord("a deduplication key");
 
     /// <summary>Whether a message is still in the queue. An expired message counts only while it is leased.</summary>
     private async Task<bool> HasAsync(string messageId, long now, CancellationToken cancellationToken)
@@ -199,7 +200,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableLog unreadable, 
 internal sealed record VersionedDelivery(MessageName Name, int Version, DeliveryRecord Record)
 {
     /// <summary>Parses a delivery znode; null if it is missing.</summary>
-    /// <exception cref="WrongKindException">The data is not a delivery record.</exception>
+    /// <exception cref="UnreadableDataException">The data is not a delivery record.</exception>
     internal static VersionedDelivery? From(MessageName name, NodeData? node)
     {
         if (node is null)
@@ -207,7 +208,7 @@ internal sealed record VersionedDelivery(MessageName Name, int Version, Delivery
             return null;
         }
 
-        DeliveryRecord record = DeliveryRecord.Parse(node.Data) ?? throw WrongKindException.UnreadableRecord("a message");
+        DeliveryRecord record = DeliveryRecord.Parse(node.Data) ?? throw UnreadableDataException.UnreadableRecord("a message");
         return new(name, node.Stat.Version, record);
     }
 }

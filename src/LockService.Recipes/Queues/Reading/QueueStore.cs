@@ -9,12 +9,12 @@ namespace LockService.Recipes.Queues.Reading;
 /// <summary>Finds queues and reads their znodes. Thread-safe.</summary>
 /// <remarks>
 /// A method that takes a <see cref="ZooKeeperClient"/> makes one attempt on that session. The others retry transient failures, until the
-/// given deadline or one that starts with the call (<see cref="StoreReader"/>).
+/// given deadline or one that starts with the call (<see cref="StoreClient"/>).
 /// </remarks>
 internal sealed class QueueStore(
-    StoreReader store,
+    StoreClient store,
     BatchedReads reads,
-    UnreadableLog unreadable,
+    UnreadableDataLogger unreadable,
     CoordinationOptions options,
     TimeProvider clock
 )
@@ -27,35 +27,35 @@ internal sealed class QueueStore(
     internal QueueReader ReaderOf(ZooKeeperClient client, QueueTree tree) => new(reads, unreadable, client, tree);
 
     internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, Deadline deadline) =>
-        store.ReadAsync(read, deadline);
+        store.RunWithRetriesAsync(read, deadline);
 
     internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, CancellationToken cancellationToken) =>
-        store.ReadAsync(read, cancellationToken);
+        store.RunWithRetriesAsync(read, cancellationToken);
 
     internal Task<T> ReadAsync<T>(QueueTree tree, Func<QueueReader, CancellationToken, Task<T>> read, Deadline deadline) =>
-        store.ReadAsync((client, token) => read(ReaderOf(client, tree), token), deadline);
+        store.RunWithRetriesAsync((client, token) => read(ReaderOf(client, tree), token), deadline);
 
     internal Task<T> ReadAsync<T>(
         QueueTree tree,
         Func<QueueReader, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken
-    ) => store.ReadAsync((client, token) => read(ReaderOf(client, tree), token), cancellationToken);
+    ) => store.RunWithRetriesAsync((client, token) => read(ReaderOf(client, tree), token), cancellationToken);
 
     /// <inheritdoc cref="QueueReader.GetDataAsync"/>
     internal Task<NodeData?[]> GetDataAsync(IReadOnlyList<string> paths, bool latest, Deadline deadline) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), deadline);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), deadline);
 
     /// <inheritdoc cref="QueueReader.GetDataAsync"/>
     internal Task<NodeData?[]> GetDataAsync(IReadOnlyList<string> paths, bool latest, CancellationToken cancellationToken) =>
-        store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), cancellationToken);
+        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), cancellationToken);
 
-    /// <inheritdoc cref="StoreReader.GetNamesAsync"/>
+    /// <inheritdoc cref="StoreClient.GetNamesAsync"/>
     internal Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellationToken) =>
         store.GetNamesAsync(path, cancellationToken);
 
     /// <summary>Finds a queue by its name.</summary>
     /// <returns>The queue's paths and its tail znode; null if the queue does not exist.</returns>
-    /// <exception cref="WrongKindException">The pointer is unreadable, or names an incarnation that has no tail.</exception>
+    /// <exception cref="UnreadableDataException">The pointer is unreadable, or names an incarnation that has no tail.</exception>
     internal async Task<(QueueTree Tree, NodeData Tail)?> FindAsync(
         ZooKeeperClient client,
         string name,
@@ -70,7 +70,7 @@ internal sealed class QueueStore(
             QueueTree tree = pointer with { Incarnation = Encoding.ASCII.GetString(incarnation.Data.Span) };
             if (tree.Incarnation.Length != QueueTree.IncarnationLength || !tree.Incarnation.All(char.IsAsciiHexDigit))
             {
-                throw WrongKindException.UnreadableRecord("a queue", tree.Pointer);
+                throw UnreadableDataException.UnreadableRecord("a queue", tree.Pointer);
             }
 
             if (tree == withoutTail)

@@ -86,7 +86,7 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     }
 
     /// <summary>The error for a queue that lacks one of its fixed znodes. Retrying cannot help, so operations fail at once.</summary>
-    internal WrongKindException Damaged(string missingPath) =>
+    internal UnreadableDataException Damaged(string missingPath) =>
         new(
             $"The queue's znode {missingPath} was deleted by another program. Delete {Pointer} and {Tail} in ZooKeeper to discard the queue."
         )

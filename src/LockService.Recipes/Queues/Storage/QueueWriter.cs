@@ -15,7 +15,7 @@ namespace LockService.Recipes.Queues.Storage;
 /// so directories would often be re-created. A child of a just re-created parent can go missing from listings after a server restarts (see
 /// <see cref="AtomicWrite.CreateListed"/>). Instead, <c>QueueSweep</c> deletes a segment's directories once nothing can be added to them.
 /// </remarks>
-internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, BatchedReads reads)
+internal sealed class QueueWriter(CommitPipelines pipelines, StoreClient store, BatchedReads reads)
 {
     /// <summary>
     /// The number of cached directories at which the cache is cleared. Each forgotten directory costs at most one failed write.
@@ -49,7 +49,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
                 OnCommitted(write);
             }
 
-            if (result.Committed || result.Part is not null)
+            if (result.Committed || result.Attachment is not null)
             {
                 return (result, write);
             }
@@ -135,7 +135,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
                 if (!_directories.GetValueOrDefault(path))
                 {
                     Remember(path, exists: true);
-                    await FindOtherDirectoriesAsync(write, deadline);
+                    await CacheOtherDirectoriesAsync(write, deadline);
                 }
 
                 return true;
@@ -151,7 +151,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
     /// Reads which of the other directories that a failed write creates exist too. ZooKeeper reports only the first failed operation, so a
     /// write for 100 deduplication keys or groups would otherwise fail once for each of their shards.
     /// </summary>
-    private async Task FindOtherDirectoriesAsync(AtomicWrite write, Deadline deadline)
+    private async Task CacheOtherDirectoriesAsync(AtomicWrite write, Deadline deadline)
     {
         string[] paths =
         [
@@ -166,7 +166,10 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
             return;
         }
 
-        NodeData?[] found = await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), deadline);
+        NodeData?[] found = await store.RunWithRetriesAsync(
+            (client, token) => reads.GetDataAsync(client, paths, latest: false, token),
+            deadline
+        );
         foreach (string path in paths.Where((_, i) => found[i] is not null))
         {
             Remember(path, exists: true);

@@ -10,7 +10,7 @@ namespace LockService.Recipes.Queues.Storage;
 /// </summary>
 internal sealed record TailRecord : StoredRecord
 {
-    internal static readonly string UnreadableError = WrongKindException.UnreadableData("queues");
+    internal static readonly string UnreadableError = UnreadableDataException.UnreadableData("queues");
 
     /// <summary>For each priority the number of its next message.</summary>
     public IReadOnlyList<long> Next { get; init; } = new long[MessageName.Priorities];
@@ -42,8 +42,8 @@ internal sealed record TailRecord : StoredRecord
     internal static TailRecord? TryParse(ReadOnlyMemory<byte> data) =>
         StoredJson.Parse(data, TailRecordJson.Default.TailRecord) is { Next.Count: MessageName.Priorities } tail ? tail : null;
 
-    /// <exception cref="WrongKindException">The data is not a tail.</exception>
-    internal static TailRecord Parse(ReadOnlyMemory<byte> data) => TryParse(data) ?? throw new WrongKindException(UnreadableError);
+    /// <exception cref="UnreadableDataException">The data is not a tail.</exception>
+    internal static TailRecord Parse(ReadOnlyMemory<byte> data) => TryParse(data) ?? throw new UnreadableDataException(UnreadableError);
 }
 
 /// <summary>A queue's tail record with the version of its znode, as this instance has read or written it.</summary>

@@ -17,10 +17,10 @@ namespace LockService.Recipes.Queues.Transitions;
 internal sealed class TransitionWriter(
     QueueWriter writer,
     QueueStore store,
-    LeaseTimers leases,
+    DeliveryExpiryTracker expiryTracker,
     QueueInboxes inboxes,
     QueueMetrics metrics,
-    AckTimes ackTimes,
+    LastAckTracker lastAcks,
     AuditEvents audit
 )
 {
@@ -77,7 +77,7 @@ internal sealed class TransitionWriter(
             metrics.Moved(transition.To?.State);
             if (transition.To?.State != DeliveryState.Leased)
             {
-                leases.Forget(tree.Delivery(transition.Name), transition.After.Version);
+                expiryTracker.Forget(tree.Delivery(transition.Name), transition.After.Version);
             }
 
             if (transition.To?.State == DeliveryState.Returned)
@@ -94,7 +94,7 @@ internal sealed class TransitionWriter(
 
             if (transition.IsAck)
             {
-                ackTimes.Note(tree);
+                lastAcks.Note(tree);
             }
 
             if (transition.FreesGroup)

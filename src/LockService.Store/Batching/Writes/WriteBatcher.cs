@@ -32,7 +32,7 @@ internal abstract class WriteBatcher<T>(BackgroundWork background, long capacity
 
     protected sealed override async Task ProcessBatchAsync()
     {
-        while (CurrentBatch.KeepPending(clock))
+        while (CurrentBatch.PruneToPending(clock))
         {
             // The attempt can time out at this deadline even after the request has been cancelled and removed from the batch.
             Deadline first = CurrentBatch.FirstDeadline();

@@ -3,7 +3,7 @@ using LockService.Store.Requests;
 
 namespace LockService.Store.Batching.Writes;
 
-/// <summary>A request that shares a write with other requests. <see cref="WriteRequests"/> has the rules for such a batch.</summary>
+/// <summary>A request that shares a write with other requests. <see cref="SharedWriteRules"/> has the rules for such a batch.</summary>
 internal abstract class WriteRequest(Deadline deadline, IdempotencyRecord? record)
 {
     internal Deadline Deadline => deadline;

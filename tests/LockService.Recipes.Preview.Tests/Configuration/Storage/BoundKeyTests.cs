@@ -18,7 +18,7 @@ using Xunit;
 namespace LockService.Recipes.Preview.Tests.Configuration.Storage;
 
 /// <summary>
-/// Tests that every way to end or replace a lease also deletes the configuration keys that are bound to it (<see cref="KeyBinding"/>,
+/// Tests that every way to end or replace a lease also deletes the configuration keys that are bound to it (<see cref="ConfigKeyBinder"/>,
 /// <see cref="LeaseBindings"/>).
 /// </summary>
 public sealed class BoundKeyTests
@@ -39,8 +39,8 @@ public sealed class BoundKeyTests
     public Task Ending_a_lease_of_any_kind_deletes_its_bound_key(string how) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination holding = cluster.Start();
-            Coordination ending = cluster.Start();
+            CoordinationInstance holding = cluster.Start();
+            CoordinationInstance ending = cluster.Start();
             foreach (string kind in how == "replacement" ? ["once", "group"] : s_kinds)
             {
                 string name = kind.Replace(' ', '-');
@@ -53,7 +53,7 @@ public sealed class BoundKeyTests
                     {
                         "expiry" => cluster.PassAsync(2 * s_ttl),
                         "release" => ReleaseAsync(ending, kind, name, leaseId),
-                        "batch release" => ending.Leases.ReleaseAsync([leaseId]),
+                        "batch release" => ending.BulkLeases.ReleaseAsync([leaseId]),
                         "transaction" => ending.Transactions.RunAsync([], [new TransactionOperation.Release(leaseId)], [], null, default),
                         "force" => ForceAsync(ending, kind, name),
                         _ when kind == "once" => ending.Once.PublishAsync(name, leaseId, "1"u8.ToArray(), s_ttl, null, default),
@@ -80,7 +80,7 @@ public sealed class BoundKeyTests
     public Task Transaction_may_delete_a_key_once_although_it_releases_the_lease_of_that_key(string operations, int? rejectedIndex) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, "lock", "it");
             var value = new NewConfig("1"u8.ToArray(), "text/plain", "me", null);
             await instance.Configuration.PutAsync("key", value with { LeaseId = leaseId }, StateCondition.None, null);
@@ -106,7 +106,7 @@ public sealed class BoundKeyTests
     public Task Concurrent_requests_at_two_instances_bind_exactly_100_keys(int requests, int keysEach) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, latencyMs: 2);
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 2);
             string leaseId = await AcquireAsync(instances[0], "lock", "lock");
 
             bool[] isBound = await Task.WhenAll(Enumerable.Range(0, requests).Select(TryBindAsync));
@@ -131,7 +131,7 @@ public sealed class BoundKeyTests
     public Task Key_that_is_deleted_or_unbound_no_longer_counts_against_the_limit() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, "lock", "lock");
             await BindAsync(instance, leaseId, "old", 100);
             await instance.Configuration.RemoveAsync(KeyOf("old", 0), StateCondition.None, null);
@@ -155,7 +155,7 @@ public sealed class BoundKeyTests
     public Task Leases_whose_keys_do_not_fit_into_one_write_can_end_together(string how) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             AcquireOptions shared = s_options with { Mode = LockMode.Shared };
             LeaseGrant[] grants = await Task.WhenAll(
                 Enumerable.Range(0, 10).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("lock", shared, default)))
@@ -166,7 +166,7 @@ public sealed class BoundKeyTests
                 how switch
                 {
                     "expiry" => cluster.PassAsync(2 * s_ttl),
-                    "batch release" => instance.Leases.ReleaseAsync([.. grants.Select(grant => grant.LeaseId)]),
+                    "batch release" => instance.BulkLeases.ReleaseAsync([.. grants.Select(grant => grant.LeaseId)]),
                     _ => ForceAsync(instance, "lock", "lock"),
                 }
             );
@@ -181,9 +181,9 @@ public sealed class BoundKeyTests
     public Task Lease_with_far_more_bindings_than_the_limit_expires(string kind) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string leaseId = await AcquireAsync(instance, kind, "name");
-            string lease = Lease.Parse("/lockservice", leaseId)!.Path;
+            string lease = LeaseId.Parse("/lockservice", leaseId)!.Path;
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 2_000)
@@ -200,7 +200,7 @@ public sealed class BoundKeyTests
     /// <summary>A key with a long znode name: each percent sign takes three bytes there.</summary>
     private static string KeyOf(string prefix, int number) => $"{prefix}-{number}{new string('%', 180)}";
 
-    private static async Task BindAsync(Coordination instance, string leaseId, string prefix, int keys)
+    private static async Task BindAsync(CoordinationInstance instance, string leaseId, string prefix, int keys)
     {
         TransactionOperation[] puts =
         [
@@ -211,7 +211,7 @@ public sealed class BoundKeyTests
         Assert.IsType<TransactionAnswer.Done>(await instance.Transactions.RunAsync([], puts, [], null, default));
     }
 
-    private static async Task<string> AcquireAsync(Coordination instance, string kind, string name)
+    private static async Task<string> AcquireAsync(CoordinationInstance instance, string kind, string name)
     {
         switch (kind)
         {
@@ -236,7 +236,7 @@ public sealed class BoundKeyTests
         }
     }
 
-    private static Task<bool> ReleaseAsync(Coordination instance, string kind, string name, string leaseId) =>
+    private static Task<bool> ReleaseAsync(CoordinationInstance instance, string kind, string name, string leaseId) =>
         kind switch
         {
             "semaphore" => instance.Semaphores.ReleaseAsync(name, leaseId),
@@ -246,7 +246,7 @@ public sealed class BoundKeyTests
             _ => instance.Locks.ReleaseAsync(name, leaseId),
         };
 
-    private static Task ForceAsync(Coordination instance, string kind, string name) =>
+    private static Task ForceAsync(CoordinationInstance instance, string kind, string name) =>
         kind switch
         {
             "semaphore" => instance.Semaphores.RemoveAsync(name, s_force, StateCondition.None, null),

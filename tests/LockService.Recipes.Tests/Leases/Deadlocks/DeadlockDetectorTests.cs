@@ -16,8 +16,8 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_across_instances_is_reported_as_a_cycle_of_owners() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination here = cluster.StartWithoutSweeps();
-            await using Coordination there = cluster.StartWithoutSweeps();
+            await using CoordinationInstance here = cluster.StartWithoutSweeps();
+            await using CoordinationInstance there = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
@@ -34,7 +34,7 @@ public sealed class DeadlockDetectorTests
     public Task Plain_queue_is_not_reported_as_a_deadlock() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
             Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
@@ -64,7 +64,7 @@ public sealed class DeadlockDetectorTests
     public Task Threads_of_several_owners_that_queue_for_one_lock_are_not_reported_as_a_deadlock(string owners) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             Task<AcquireResult> last = null!;
             foreach ((int i, char owner) in owners.Index())
             {
@@ -80,7 +80,7 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_is_found_although_its_owners_also_have_other_requests_waiting() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             foreach (string request in (string[])["a one", "b two", "a one", "b two", "a two", "b one"])
             {
                 _ = instance.Locks.AcquireAsync(request[2..], For(request[..1], seconds: 60), default);
@@ -96,7 +96,7 @@ public sealed class DeadlockDetectorTests
     public Task Deadlock_through_an_earlier_waiter_is_detected() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
             Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
             await cluster.PassAsync(s_moment);
@@ -121,7 +121,7 @@ public sealed class DeadlockDetectorTests
     public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             // Many locks make reading the wait-for graph slow, so that owner "a" releases one lock and waits for the other in the middle of
             // the read. The graph can then show a cycle that never existed.
             await Task.WhenAll(
@@ -154,7 +154,7 @@ public sealed class DeadlockDetectorTests
     public Task Lock_that_an_ACL_hides_is_left_out_of_the_graph() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             foreach (string name in (string[])["hidden", "visible"])
             {
                 await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, For("a"), default));

@@ -60,7 +60,7 @@ public sealed class MaxHoldTests
             grant = await TestInstances.GrantedAsync(
                 maker.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(10) }, default)
             );
-            path = Lease.Parse(maker.Options.Root, grant.LeaseId)!.Path;
+            path = LeaseId.Parse(maker.Options.Root, grant.LeaseId)!.Path;
             node = (await maker.Direct.GetDataAsync(path))!;
         }
 
@@ -168,7 +168,7 @@ public sealed class MaxHoldTests
 
             Assert.InRange(promised!.Ttl, TimeSpan.FromSeconds(4) - s_moment, TimeSpan.FromSeconds(4));
             Assert.InRange(renewed!.Ttl, TimeSpan.FromSeconds(1.5) - s_moment, TimeSpan.FromSeconds(1.5));
-            Assert.True((await cluster.Observer.RecordAsync("report")).Lease >= promised.Ttl - s_moment);
+            Assert.True((await cluster.Observer.RecordAsync("report")).Duration >= promised.Ttl - s_moment);
         });
 
     [Theory]
@@ -209,13 +209,13 @@ public sealed class MaxHoldTests
     public Task Maximum_hold_time_does_not_restart_at_each_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [.. Enumerable.Range(0, 6).Select(_ => cluster.Start())];
+            CoordinationInstance[] instances = [.. Enumerable.Range(0, 6).Select(_ => cluster.Start())];
             AcquireOptions capped = s_tenMinuteTry with { Ttl = s_second, MaxHold = 2.5 * s_second };
             LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("l", capped, default));
             TimeSpan granted = cluster.Now;
 
             TimeSpan validUntil = granted + held.Ttl;
-            foreach (Coordination instance in instances[1..])
+            foreach (CoordinationInstance instance in instances[1..])
             {
                 await cluster.PassAsync(0.75 * s_second);
                 TimeSpan sent = cluster.Now;

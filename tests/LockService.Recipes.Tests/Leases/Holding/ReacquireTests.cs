@@ -9,7 +9,7 @@ using static LockService.Recipes.Tests.Leases.LockRequests;
 
 namespace LockService.Recipes.Tests.Leases.Holding;
 
-/// <summary>Tests an acquire that presents a lease id, which <see cref="Lessor"/> treats as a renewal of that lease.</summary>
+/// <summary>Tests an acquire that presents a lease id, which <see cref="LeaseManager"/> treats as a renewal of that lease.</summary>
 public sealed class ReacquireTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private TestInstances _instances = null!;
@@ -35,7 +35,7 @@ public sealed class ReacquireTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         Assert.Equal((held.LeaseId, held.FencingToken, "me", held.Ttl), (again.LeaseId, again.FencingToken, again.Owner, again.Ttl));
         Assert.Equal(2, (await _instances.ReadHoldersAndWaitersAsync("report")).Count);
-        Assert.True((await RecordAsync()).Lease >= TimeSpan.FromMinutes(2), "the original TTL must not be shortened");
+        Assert.True((await RecordAsync()).Duration >= TimeSpan.FromMinutes(2), "the original TTL must not be shortened");
         Assert.Equal(held.Ttl, (await locks.RenewAsync("report", held.LeaseId, null, default))!.Ttl);
         Assert.True(await other.ReleaseAsync("report", again.LeaseId));
         await TestInstances.GrantedAsync(waiting);
@@ -52,7 +52,7 @@ public sealed class ReacquireTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         );
 
         Assert.Equal(TimeSpan.FromMinutes(2), again.Ttl);
-        Assert.Equal(TimeSpan.FromMinutes(2), (await RecordAsync()).Lease);
+        Assert.Equal(TimeSpan.FromMinutes(2), (await RecordAsync()).Duration);
     }
 
     [Fact]

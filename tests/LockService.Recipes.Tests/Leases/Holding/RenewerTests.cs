@@ -58,7 +58,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork far = cluster.NewNetwork();
-            await using Coordination stale = cluster.StartWithoutSweeps(network: far);
+            await using CoordinationInstance stale = cluster.StartWithoutSweeps(network: far);
             LeaseGrant grant = await TestInstances.GrantedAsync(stale.Locks.AcquireAsync("l", s_hourTry, default));
             await cluster.Start().Locks.ReleaseAsync("l", grant.LeaseId);
             far.Latency = TimeSpan.FromMilliseconds(200);
@@ -73,9 +73,9 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
     public Task Conflicting_renewals_retry_without_backing_off() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(12, latencyMs: 0.1);
+            CoordinationInstance[] instances = cluster.StartDistant(12, latencyMs: 0.1);
             LeaseGrant held = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync("report", new() { Owner = "me" }, default));
-            foreach (Coordination instance in instances)
+            foreach (CoordinationInstance instance in instances)
             {
                 await RenewAsync(instance);
             }
@@ -88,7 +88,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
             Assert.All(renewed, Assert.NotNull);
             Assert.InRange((cluster.Now - start).TotalMilliseconds, 0, 25);
 
-            Task<LeaseGrant?> RenewAsync(Coordination instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
+            Task<LeaseGrant?> RenewAsync(CoordinationInstance instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
         });
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             var ttl = TimeSpan.FromSeconds(2);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
             network.Stall(ttl * percent / 100, ProxyDirections.ToClient);
@@ -120,7 +120,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination one, Coordination two) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(
                 one.Locks.AcquireAsync("l", s_tenMinuteTry with { Ttl = 2 * s_second }, default)
             );
@@ -139,10 +139,13 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
     public Task Renewal_of_a_group_member_with_a_shorter_ttl_keeps_the_current_ttl() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(), cluster.Start());
             MemberLease member = (await one.Groups.JoinAsync("g", new JoinOptions { Member = "ann", Ttl = s_tenMinuteTry.Ttl }, default))!;
 
-            Assert.Equal(s_tenMinuteTry.Ttl, Assert.Single((await two.Leases.RenewAsync([member.LeaseId], s_second, default)).Renewed).Ttl);
+            Assert.Equal(
+                s_tenMinuteTry.Ttl,
+                Assert.Single((await two.BulkLeases.RenewAsync([member.LeaseId], s_second, default)).Renewed).Ttl
+            );
 
             await cluster.PassAsync(5 * s_second);
             Assert.NotNull(await one.Locks.GetLeaseAsync(member.LeaseId, default));
@@ -155,7 +158,7 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination slow, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance slow, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             AcquireOptions options = s_holderTry with { MaxHold = maxHold * s_second };
             LeaseGrant held = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("a", options, default));
             await cluster.PassAsync(20 * s_second);

@@ -42,10 +42,10 @@ public sealed class LeaseDocumentTests
     public void Lock_delay_blocks_grants_until_it_ends()
     {
         var delay = new Holder("delay-1", "old", LockMode.Exclusive) { IsDelay = true };
-        LeaseDocument document = Held("old", "next").End(new LeaseEnd("old") { Delay = delay }).Advance();
+        LeaseDocument document = Held("old", "next").RemoveHolder(new HolderRemoval("old") { Delay = delay }).GrantToNextWaiters();
 
         Assert.Equal("delay-1", Assert.Single(document.Holders).Node);
-        Assert.Equal("next", Assert.Single(document.End(new LeaseEnd("delay-1")).Advance().Holders).Node);
+        Assert.Equal("next", Assert.Single(document.RemoveHolder(new HolderRemoval("delay-1")).GrantToNextWaiters().Holders).Node);
     }
 
     [Fact]
@@ -53,11 +53,14 @@ public sealed class LeaseDocumentTests
     {
         Waiter first = Newcomer("first", 0) with { Key = new("1/k", "") };
         Waiter again = Newcomer("again", 0) with { Key = new("1/k", "") };
-        LeaseDocument document = Held("old").Enter(first).Enter(Newcomer("other", 0));
+        LeaseDocument document = Held("old").AddWaiter(first).AddWaiter(Newcomer("other", 0));
 
-        Assert.Equal(["again", "other"], document.Pause("first", true).Enter(again).Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["again", "other"], document.Enter(again).Pause("first", true).Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["other"], document.Enter(again).End(new LeaseEnd("old")).Advance().Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["again", "other"], document.SetPaused("first", true).AddWaiter(again).Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["again", "other"], document.AddWaiter(again).SetPaused("first", true).Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(
+            ["other"],
+            document.AddWaiter(again).RemoveHolder(new HolderRemoval("old")).GrantToNextWaiters().Waiters.Select(waiter => waiter.Node)
+        );
     }
 
     [Fact]
@@ -124,12 +127,12 @@ public sealed class LeaseDocumentTests
             LeaseDocument after = (
                 next[caller] switch
                 {
-                    Step.Here => document.Enter(callers[caller]),
-                    Step.Silent => document.Pause(node, true),
-                    Step.Heard => document.Pause(node, false),
-                    _ => held ? document.End(new LeaseEnd(node)) : document.Leave(node),
+                    Step.Here => document.AddWaiter(callers[caller]),
+                    Step.Silent => document.SetPaused(node, true),
+                    Step.Heard => document.SetPaused(node, false),
+                    _ => held ? document.RemoveHolder(new HolderRemoval(node)) : document.RemoveWaiter(node),
                 }
-            ).Advance();
+            ).GrantToNextWaiters();
             List<string> order = next[caller] == Step.Here ? [.. came, node] : came;
             AssertRules(document, after, order);
             ends += Explore(after, next, order, callers, explored);
@@ -150,11 +153,11 @@ public sealed class LeaseDocumentTests
     {
         bool isAlone = after.Limit is null && after.Holders.Any(holder => holder.Mode == LockMode.Exclusive);
         Assert.True(!isAlone || after.Holders.Length == 1, "A lock has an exclusive holder and another one.");
-        Assert.True(after.Held <= (after.Limit?.Permits ?? 0), "More permits are out than there are.");
+        Assert.True(after.HeldPermits <= (after.Limit?.Permits ?? 0), "More permits are out than there are.");
 
         // The queue lists the waiters in arrival order. A new holder must have arrived before every responsive waiter that is left.
         Assert.Equal(came.Where(node => after.Waiters.Any(waiter => waiter.Node == node)), after.Waiters.Select(waiter => waiter.Node));
-        foreach (Waiter granted in after.Holders.Where(holder => before.HolderOf(holder.Node) is null).Select(holder => holder.Grant!))
+        foreach (Waiter granted in after.Holders.Where(holder => before.HolderOf(holder.Node) is null).Select(holder => holder.GrantedTo!))
         {
             Assert.All(after.Waiters.Where(waiter => !waiter.IsPaused), waiter =>
                 Assert.True(came.IndexOf(waiter.Node) > came.IndexOf(granted.Node), "Somebody was overtaken.")
@@ -165,15 +168,15 @@ public sealed class LeaseDocumentTests
         if (after.Waiters.FirstOrDefault(waiter => !waiter.IsPaused) is { } first)
         {
             bool fits = after.Limit is { } limit
-                ? after.Held + first.Lease.Permits <= limit.Permits
+                ? after.HeldPermits + first.Lease.Permits <= limit.Permits
                 : after.Holders.Length == 0 || (first.Lease.Mode == LockMode.Shared && !isAlone);
             Assert.False(fits, "The first waiter could be granted.");
         }
     }
 
     private static LeaseDocument Held(string holder, params string[] waiting) =>
-        waiting.Aggregate(LeaseDocument.Empty.Enter(Newcomer(holder, 0)).Advance(), (document, node) =>
-            document.Enter(Newcomer(node, 0)).Advance()
+        waiting.Aggregate(LeaseDocument.Empty.AddWaiter(Newcomer(holder, 0)).GrantToNextWaiters(), (document, node) =>
+            document.AddWaiter(Newcomer(node, 0)).GrantToNextWaiters()
         );
 
     private static Waiter Newcomer(string node, int wish) =>

@@ -20,8 +20,8 @@ public sealed class LeasePagesTests
     public Task Distant_instance_lists_many_locks_with_pages_within_the_deadline() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination near = cluster.Start(WithSmallPages);
-            Coordination far = cluster.StartDistant(1, latencyMs: 20)[0];
+            CoordinationInstance near = cluster.Start(WithSmallPages);
+            CoordinationInstance far = cluster.StartDistant(1, latencyMs: 20)[0];
             _ = Enumerable.Range(0, 300).Select(i => near.Locks.AcquireAsync($"l{i % 100}", Waiting(i), default)).ToList();
             await cluster.PassAsync(s_second / 2);
 
@@ -32,7 +32,7 @@ public sealed class LeasePagesTests
     public Task Lock_that_has_lost_all_children_is_force_released_by_an_instance_that_has_cached_its_pages() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(WithSmallPages);
+            CoordinationInstance instance = cluster.Start(WithSmallPages);
             await ShareAsync(instance, holders: 5);
             await instance.Locks.GetAsync("l", default);
             await DeleteChildrenAsync(cluster, $"{Root}/locks/l");
@@ -47,7 +47,7 @@ public sealed class LeasePagesTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination old = cluster.Start(WithSmallPages, network);
+            CoordinationInstance old = cluster.Start(WithSmallPages, network);
             await ShareAsync(old, holders: 40);
             await TestInstances.GrantedAsync(old.Locks.AcquireAsync("table", s_try, default));
             _ = Enumerable.Range(0, 400).Select(i => old.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
@@ -57,7 +57,7 @@ public sealed class LeasePagesTests
             await DeleteChildrenAsync(cluster, $"{Root}/sessions");
             await cluster.Observer.SetDataAsync(Root, StoreLayout.AfterRestore(StoreLayout.Mark.ToArray(), keepsLeases: false), -1);
 
-            Coordination[] restored = [cluster.Start(), cluster.Start()];
+            CoordinationInstance[] restored = [cluster.Start(), cluster.Start()];
             await Task.WhenAll(restored.Select(instance => instance.Layout));
 
             Assert.Empty((await restored[0].Locks.ListAsync("", "", 10, default)).Items);
@@ -72,7 +72,10 @@ public sealed class LeasePagesTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination crashing, Coordination staying) = (cluster.Start(network: network), cluster.StartDistant(1, latencyMs: 20)[0]);
+            (CoordinationInstance crashing, CoordinationInstance staying) = (
+                cluster.Start(network: network),
+                cluster.StartDistant(1, latencyMs: 20)[0]
+            );
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("l", s_try, default));
             _ = Enumerable.Range(0, 600).Select(i => crashing.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
             await cluster.PassAsync(s_second);
@@ -89,7 +92,7 @@ public sealed class LeasePagesTests
     public Task Distant_instances_hand_over_a_paged_lock_without_errors_or_overlap() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = [cluster.Start(), .. cluster.StartDistant(2, latencyMs: 20)];
+            CoordinationInstance[] instances = [cluster.Start(), .. cluster.StartDistant(2, latencyMs: 20)];
             int holders = 0;
 
             await Task.WhenAll(Enumerable.Range(0, 90).Select(CycleAsync));
@@ -111,7 +114,7 @@ public sealed class LeasePagesTests
             }
         });
 
-    private static async Task ShareAsync(Coordination instance, int holders)
+    private static async Task ShareAsync(CoordinationInstance instance, int holders)
     {
         for (int i = 0; i < holders; i++)
         {

@@ -57,7 +57,7 @@ public sealed class LongWaiterListTests
 
             Assert.InRange((network.BytesSent - sent) / Handovers, 0, 20_000);
             LeaseDocument stored = await cluster.Observer.QueueAsync("s", "semaphores");
-            Assert.Equal(permits, stored.Held);
+            Assert.Equal(permits, stored.HeldPermits);
         });
 
     [Theory]
@@ -81,13 +81,13 @@ public sealed class LongWaiterListTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(options => options with { SessionTimeout = s_second }, network);
+            CoordinationInstance instance = cluster.Start(options => options with { SessionTimeout = s_second }, network);
             await EnqueueAsync(cluster, instance, 3_000, default);
             Waiter[] before = (await cluster.Observer.QueueAsync("l")).Waiters;
 
             if (retries)
             {
-                Coordination other = cluster.Start(network: network);
+                CoordinationInstance other = cluster.Start(network: network);
                 instance.Drain();
                 await cluster.PassAsync(s_second);
                 _ = Enumerable.Range(0, 3_000).Select(i => other.Locks.AcquireAsync("l", Options((i * 7 % 3_000) + 1), default)).ToList();
@@ -130,8 +130,8 @@ public sealed class LongWaiterListTests
     public Task Distant_reader_is_not_starved_by_pages_that_live_shorter_than_its_round_trip() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination near = cluster.Start(options => options with { PageEntries = 2 });
-            Coordination far = cluster.StartDistant(1, latencyMs: 20)[0];
+            CoordinationInstance near = cluster.Start(options => options with { PageEntries = 2 });
+            CoordinationInstance far = cluster.StartDistant(1, latencyMs: 20)[0];
             await far.Locks.GetAsync("l", default);
             Task<LeaseResourceState> reading = far.Locks.GetAsync("l", default);
 
@@ -158,7 +158,7 @@ public sealed class LongWaiterListTests
     public Task Queue_moves_on_after_a_page_of_waiters_is_lost() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start(options => options with { PageEntries = 2 });
+            CoordinationInstance instance = cluster.Start(options => options with { PageEntries = 2 });
             List<Task<AcquireResult>> requests = await EnqueueAsync(cluster, instance, 4, default);
             await DeleteFirstPageAsync(cluster);
 
@@ -176,7 +176,7 @@ public sealed class LongWaiterListTests
     public Task Lock_that_has_lost_a_page_of_holders_is_not_granted_until_it_is_force_released() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination first = cluster.StartWithoutSweeps(options => options with { PageEntries = 2 });
+            await using CoordinationInstance first = cluster.StartWithoutSweeps(options => options with { PageEntries = 2 });
             await first.Locks.AcquireAsync("l", Options(0) with { Mode = LockMode.Shared }, default);
             await first.Locks.AcquireAsync("l", Options(1) with { Mode = LockMode.Shared }, default);
             LeaseGrant last = await TestInstances.GrantedAsync(
@@ -184,9 +184,9 @@ public sealed class LongWaiterListTests
             );
             await first.Locks.ReleaseAsync("l", last.LeaseId);
             await DeleteFirstPageAsync(cluster);
-            Coordination second = cluster.Start();
+            CoordinationInstance second = cluster.Start();
 
-            await Assert.ThrowsAsync<WrongKindException>(() => second.Locks.AcquireAsync("l", Options(3), default));
+            await Assert.ThrowsAsync<UnreadableDataException>(() => second.Locks.AcquireAsync("l", Options(3), default));
 
             await second.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "test" });
             await TestInstances.GrantedAsync(second.Locks.AcquireAsync("l", Options(3), default));
@@ -199,7 +199,10 @@ public sealed class LongWaiterListTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination acquiring, Coordination releasing) = (cluster.Start(network: network), cluster.Start(network: network));
+            (CoordinationInstance acquiring, CoordinationInstance releasing) = (
+                cluster.Start(network: network),
+                cluster.Start(network: network)
+            );
             List<Task<AcquireResult>> requests = await EnqueueAsync(cluster, acquiring, waiters, default);
             Assert.Equal(waiters, (await acquiring.Locks.GetAsync("l", default)).QueueLength);
             Assert.Equal(waiters, (await releasing.Locks.GetAsync("l", default)).QueueLength);
@@ -226,7 +229,10 @@ public sealed class LongWaiterListTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork[] networks = [cluster.NewNetwork(), cluster.NewNetwork()];
-            (Coordination going, Coordination staying) = (cluster.Start(network: networks[0]), cluster.Start(network: networks[1]));
+            (CoordinationInstance going, CoordinationInstance staying) = (
+                cluster.Start(network: networks[0]),
+                cluster.Start(network: networks[1])
+            );
             using var connections = new CancellationTokenSource();
             LeaseGrant held = await TestInstances.GrantedAsync((await EnqueueAsync(cluster, going, waiters, connections.Token))[0]);
             Task<AcquireResult> last = staying.Locks.AcquireAsync("l", Options(waiters + 1), default);
@@ -261,7 +267,7 @@ public sealed class LongWaiterListTests
     /// <returns>The holder's request, followed by the waiters' requests.</returns>
     private static async Task<List<Task<AcquireResult>>> EnqueueAsync(
         VirtualCluster cluster,
-        Coordination instance,
+        CoordinationInstance instance,
         int waiters,
         CancellationToken cancellationToken
     )

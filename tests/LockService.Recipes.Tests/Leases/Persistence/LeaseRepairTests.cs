@@ -35,7 +35,7 @@ public sealed class LeaseRepairTests
     public Task Lock_stays_unavailable_for_the_ttl_and_the_lock_delay(int renewedTtl, int lockDelay, int unavailable) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination granting = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance granting = cluster.StartWithoutSweeps())
             {
                 AcquireOptions options = s_holder with { LockDelay = TimeSpan.FromSeconds(lockDelay) };
                 LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", options, default));
@@ -47,7 +47,7 @@ public sealed class LeaseRepairTests
 
             await LoseAsync(cluster, "x");
             var log = new FakeLogCollector();
-            await using var other = new Coordination(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            await using var other = new CoordinationInstance(cluster.Options(), cluster.Clock, cluster.NewLogs(log.NewFactory()));
 
             Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), unavailable, unavailable + 2);
             Assert.Single(log.GetSnapshot(), line =>
@@ -59,10 +59,10 @@ public sealed class LeaseRepairTests
     public Task Countdown_of_the_lost_znode_does_not_apply_to_its_replacement() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             await cluster.PassAsync(s_ttl * 0.9);
-            await using (Coordination renewing = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance renewing = cluster.StartWithoutSweeps())
             {
                 Assert.NotNull(await renewing.Locks.RenewAsync("x", grant.LeaseId, null, default));
             }
@@ -78,10 +78,10 @@ public sealed class LeaseRepairTests
     public Task Delayed_expiry_of_the_lost_znode_does_not_end_its_replacement(bool isRepairedFirst) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination slow = cluster.StartWithoutSweeps();
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance slow = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             LeaseGrant grant = await TestInstances.GrantedAsync(slow.Locks.AcquireAsync("x", s_holder, default));
-            string path = Lease.Parse("/lockservice", grant.LeaseId)!.Path;
+            string path = LeaseId.Parse("/lockservice", grant.LeaseId)!.Path;
             NodeData beforeRenewal = (await cluster.Observer.GetDataAsync(path))!;
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
             await LoseAsync(cluster, "x");
@@ -90,7 +90,7 @@ public sealed class LeaseRepairTests
                 await RepairAsync(other);
             }
 
-            await slow.Get<LeaseExpiry>().ExpireAsync(cluster.Observer, path, beforeRenewal, default);
+            await slow.Get<ResourceExpiryHandler>().ExpireAsync(cluster.Observer, path, beforeRenewal, default);
 
             Assert.False(await other.Locks.VerifyAsync("x", grant.FencingToken, default));
             Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), 29, 32);
@@ -100,8 +100,8 @@ public sealed class LeaseRepairTests
     public Task Repaired_lease_cannot_be_renewed_from_a_cached_version() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination granting = cluster.StartWithoutSweeps();
-            Coordination other = cluster.Start();
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            CoordinationInstance other = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             Assert.NotNull(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
             await cluster.PassAsync(s_ttl / 2);
@@ -118,7 +118,7 @@ public sealed class LeaseRepairTests
     public Task Lost_lease_that_was_never_renewed_ends_although_sweeps_save_its_time() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("x", s_holder with { Ttl = 8 * s_ttl }, default));
             await cluster.PassAsync(7 * s_ttl);
             await LoseAsync(cluster, "x");
@@ -133,7 +133,7 @@ public sealed class LeaseRepairTests
             SemaphoreRecipe semaphores = cluster.Start().Semaphores;
             var permit = new PermitOptions { Owner = "holder", Limit = 2 };
             string lease = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default)).Grant.LeaseId;
-            await cluster.Observer.DeleteAsync(Lease.Parse("/lockservice", lease)!.Path);
+            await cluster.Observer.DeleteAsync(LeaseId.Parse("/lockservice", lease)!.Path);
 
             Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default));
             Assert.IsNotType<PermitResult.Granted>(await semaphores.AcquireAsync("x", permit, default));
@@ -144,13 +144,13 @@ public sealed class LeaseRepairTests
         Scenario.RunAsync(async cluster =>
         {
             LeaseGrant grant;
-            await using (Coordination granting = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance granting = cluster.StartWithoutSweeps())
             {
                 grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             }
 
             await LoseAsync(cluster, "x");
-            Coordination other = cluster.Start();
+            CoordinationInstance other = cluster.Start();
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
 
             Assert.Null(await other.Locks.RenewAsync("x", grant.LeaseId, null, default));
@@ -164,9 +164,9 @@ public sealed class LeaseRepairTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination slow = cluster.StartWithoutSweeps(network: network);
-            await using Coordination granting = cluster.StartWithoutSweeps();
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance slow = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             await slow.Locks.GetAsync("x", default);
             await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
             await LoseAsync(cluster, "x");
@@ -191,7 +191,7 @@ public sealed class LeaseRepairTests
     public Task Concurrent_repairs_of_different_locks_all_succeed() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             string[] names = [.. Enumerable.Range(0, 20).Select(i => $"x{i}")];
             foreach (string name in names)
             {
@@ -211,7 +211,7 @@ public sealed class LeaseRepairTests
     public Task Saved_lease_times_fit_a_znode_whatever_the_names() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             AcquireOptions options = s_holder with { Ttl = TimeSpan.FromMinutes(10) };
             await Task.WhenAll(
                 Enumerable.Range(0, 950).Select(i => instance.Locks.AcquireAsync($"{i:D4}{new string('+', 196)}", options, default))
@@ -237,13 +237,13 @@ public sealed class LeaseRepairTests
             Assert.IsType<CampaignResult.Elected>(await next);
         });
 
-    private static Task RepairAsync(Coordination instance, string name = "x") =>
+    private static Task RepairAsync(CoordinationInstance instance, string name = "x") =>
         instance.Get<LeaseRepair>().RepairAsync($"/lockservice/locks/{name}", instance.Get<CommitPipelines>().NewDeadline());
 
     private static async Task LoseAsync(VirtualCluster cluster, string name) =>
         await cluster.Observer.DeleteAsync($"/lockservice/locks/{name}/{(await cluster.Observer.ReadHoldersAndWaitersAsync(name))[0]}");
 
-    private static async Task<double> SecondsUntilGrantedAsync(VirtualCluster cluster, Coordination instance, string name)
+    private static async Task<double> SecondsUntilGrantedAsync(VirtualCluster cluster, CoordinationInstance instance, string name)
     {
         TimeSpan since = cluster.Now;
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, s_waiter, default));

@@ -46,6 +46,9 @@ public sealed class SingleTransactionTests
 
             long zxid = await RecordZxidAsync(cluster);
             Assert.Equal(zxid, (await StatAsync(cluster, "elections/e")).ModifiedZxid);
-            Assert.Equal(zxid, (await StatAsync(cluster, $"elections/e/{Lease.Parse("/lockservice", leader.LeaseId)!.Node}")).ModifiedZxid);
+            Assert.Equal(
+                zxid,
+                (await StatAsync(cluster, $"elections/e/{LeaseId.Parse("/lockservice", leader.LeaseId)!.Node}")).ModifiedZxid
+            );
         });
 }

@@ -24,7 +24,7 @@ public sealed class WaiterRecoveryTests
     public Task Remaining_readers_are_granted_after_the_instance_that_granted_the_first_batch_dies() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination staying = cluster.Start();
+            CoordinationInstance staying = cluster.Start();
             Task<AcquireResult>[] readers = await GrantedByDyingInstanceAsync(cluster, staying, LeaseDocument.MaxGrants + 10);
 
             await cluster.PassAsync(TimeSpan.FromSeconds(15));
@@ -36,7 +36,7 @@ public sealed class WaiterRecoveryTests
     public Task New_reader_gets_a_response_after_the_instance_that_was_granting_a_batch_dies() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination staying = cluster.Start();
+            CoordinationInstance staying = cluster.Start();
             await GrantedByDyingInstanceAsync(cluster, staying, 3 * LeaseDocument.MaxGrants);
 
             Task<AcquireResult> newcomer = staying.Locks.AcquireAsync("l", s_hourTry with { Mode = LockMode.Shared }, default);
@@ -50,8 +50,8 @@ public sealed class WaiterRecoveryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork far = cluster.NewNetwork();
-            await using Coordination looking = cluster.StartWithoutSweeps(network: far);
-            Coordination holding = cluster.Start();
+            await using CoordinationInstance looking = cluster.StartWithoutSweeps(network: far);
+            CoordinationInstance holding = cluster.Start();
             await TestInstances.GrantedAsync(holding.Locks.AcquireAsync("l", s_hourTry, default));
             await TestInstances.GrantedAsync(looking.Locks.AcquireAsync("other", s_hourTry, default));
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
@@ -59,7 +59,7 @@ public sealed class WaiterRecoveryTests
 
             Task looked = looking.Get<WaiterRecovery>().RecoverAsync(LeaseResource.At("/lockservice/locks/l"));
             await cluster.PassAsync(TimeSpan.FromMilliseconds(120));
-            Coordination starting = cluster.Start();
+            CoordinationInstance starting = cluster.Start();
             Task<AcquireResult> waiting = starting.Locks.AcquireAsync("l", s_hourWait, default);
             await looked;
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
@@ -73,7 +73,7 @@ public sealed class WaiterRecoveryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(s_patient, network);
+            CoordinationInstance instance = cluster.Start(s_patient, network);
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
@@ -94,7 +94,7 @@ public sealed class WaiterRecoveryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination dead, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance dead, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_bobWait, default));
             Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await cluster.PassAsync(s_second);
@@ -115,10 +115,14 @@ public sealed class WaiterRecoveryTests
     /// Queues many readers, then releases the lock through an instance that dies after its first write. One write grants at most
     /// <c>LeaseDocument.MaxGrants</c> leases, so the remaining readers are left waiting.
     /// </summary>
-    private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(VirtualCluster cluster, Coordination staying, int count)
+    private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(
+        VirtualCluster cluster,
+        CoordinationInstance staying,
+        int count
+    )
     {
         VirtualNetwork network = cluster.NewNetwork();
-        Coordination dying = cluster.StartWithoutSweeps(network: network);
+        CoordinationInstance dying = cluster.StartWithoutSweeps(network: network);
         // Warm up: the first grant to another instance creates the parent znodes that later grants need.
         LeaseGrant first = await TestInstances.GrantedAsync(dying.Locks.AcquireAsync("other", s_hourTry, default));
         Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_hourWait, default);

@@ -51,8 +51,8 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         {
             VirtualNetwork slow = cluster.NewNetwork();
             slow.Latency = TimeSpan.FromMilliseconds(20);
-            Coordination listening = cluster.Start(network: slow);
-            Coordination other = cluster.Start();
+            CoordinationInstance listening = cluster.Start(network: slow);
+            CoordinationInstance other = cluster.Start();
             using Subscription<LeaseEvent> locks = await listening.Locks.ListenAsync("e", null, default);
             using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
             await locks.ReadAsync(s_timeout, default);
@@ -84,8 +84,8 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         {
             VirtualNetwork slow = cluster.NewNetwork();
             slow.Latency = TimeSpan.FromMilliseconds(20);
-            Coordination listening = cluster.Start(network: slow);
-            Coordination other = cluster.Start();
+            CoordinationInstance listening = cluster.Start(network: slow);
+            CoordinationInstance other = cluster.Start();
             AcquireOptions shared = s_try with { Mode = LockMode.Shared };
             LeaseGrant mine = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
             using Subscription<LeaseEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
@@ -194,7 +194,7 @@ public sealed class LeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Draining_ends_streams()
     {
-        Coordination instance = _instances.Start();
+        CoordinationInstance instance = _instances.Start();
         using Subscription<LeaseEvent> events = await instance.Locks.ListenAsync("report", null, default);
         await NextAsync(events);
         Task<IReadOnlyList<LeaseEvent>> reading = events.ReadAsync(TimeSpan.FromMinutes(5), default);

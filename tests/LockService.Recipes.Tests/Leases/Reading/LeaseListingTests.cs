@@ -76,7 +76,7 @@ public sealed class LeaseListingTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     /// </summary>
     private async Task ListPageAsync(int first, int count)
     {
-        Coordination holding = _instances.Start();
+        CoordinationInstance holding = _instances.Start();
         await HoldAsync(holding.Locks, [.. Enumerable.Range(first, count).Select(i => $"l{i:d4}")]);
 
         // This instance runs no sweeps, so all its reads are the test's.

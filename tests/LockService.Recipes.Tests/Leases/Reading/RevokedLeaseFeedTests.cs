@@ -25,9 +25,9 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
     [Fact]
     public async Task Revocation_stream_on_any_instance_reports_the_revoked_tokens()
     {
-        Coordination one = _instances.Start();
-        Coordination two = _instances.Start();
-        using Subscription<RevokedLease> told = await one.Leases.ListenToRevokedAsync(lastEventId: null, default);
+        CoordinationInstance one = _instances.Start();
+        CoordinationInstance two = _instances.Start();
+        using Subscription<RevokedLease> told = await one.BulkLeases.ListenToRevokedAsync(lastEventId: null, default);
         Assert.Null(Assert.Single(await told.ReadAsync(s_wait.Wait, default)).FencingToken);
         LeaseGrant held = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("report", s_try, default));
         LeaseGrant released = await TestInstances.GrantedAsync(two.Locks.AcquireAsync("other", s_try, default));
@@ -44,10 +44,10 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
     public Task Member_that_is_removed_or_replaced_is_reported_as_revoked(bool isReplaced) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination two) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(), cluster.Start());
             var join = new JoinOptions { Member = "ann" };
             MemberLease member = (await one.Groups.JoinAsync("g", join, default))!;
-            using Subscription<RevokedLease> revoked = await one.Leases.ListenToRevokedAsync(null, default);
+            using Subscription<RevokedLease> revoked = await one.BulkLeases.ListenToRevokedAsync(null, default);
             Assert.True(Assert.Single(await revoked.ReadAsync(s_second, default)).IsResync);
 
             await (isReplaced ? (Task)two.Groups.JoinAsync("g", join, default) : two.Groups.RemoveAsync("g", "ann", null));
@@ -60,10 +60,10 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination listening, Coordination other) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance listening, CoordinationInstance other) = (cluster.Start(network: network), cluster.Start());
             await TestInstances.GrantedAsync(other.Locks.AcquireAsync("missed", s_hourTry, default));
             LeaseGrant later = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("later", s_hourTry, default));
-            using Subscription<RevokedLease> revoked = await listening.Leases.ListenToRevokedAsync(null, default);
+            using Subscription<RevokedLease> revoked = await listening.BulkLeases.ListenToRevokedAsync(null, default);
             Assert.True(Assert.Single(await revoked.ReadAsync(s_second, default)).IsResync);
 
             NetworkFaults.Disconnect(network, s_second);

@@ -255,7 +255,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination a, Coordination b) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance a, CoordinationInstance b) = (cluster.Start(network: network), cluster.Start());
             var shared = new AcquireOptions
             {
                 Owner = "me",
@@ -272,7 +272,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
             Assert.Equal(110, (await b.Locks.GetAsync("l", default))!.HolderCount);
 
-            static Task ForceReleaseAsync(Coordination instance) =>
+            static Task ForceReleaseAsync(CoordinationInstance instance) =>
                 instance.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin", Key = Caller.Key("force", "key") });
         });
 

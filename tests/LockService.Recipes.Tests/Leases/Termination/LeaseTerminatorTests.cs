@@ -21,11 +21,13 @@ public sealed class LeaseTerminatorTests
     public Task Attempt_to_expire_a_lease_that_was_just_renewed_fails_promptly() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination observing = cluster.StartWithoutSweeps();
-            Coordination renewing = cluster.Start();
+            await using CoordinationInstance observing = cluster.StartWithoutSweeps();
+            CoordinationInstance renewing = cluster.Start();
             LeaseGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_hourTry, default));
-            Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
-            SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
+            LeaseId lease = LeaseId.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
+            VersionedLease versioned = (
+                await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline())
+            )[0]!;
             Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, default));
             TimeSpan began = cluster.Now;
 
@@ -34,7 +36,7 @@ public sealed class LeaseTerminatorTests
                     .Get<LeaseTerminator>()
                     .EndAsync(
                         lease,
-                        new LeaseEnd(lease.Node, LeaseEventType.Expired, seen.Version),
+                        new HolderRemoval(lease.Node, LeaseEventType.Expired, versioned.Version),
                         observing.Get<CommitPipelines>().NewDeadline()
                     )
             );
@@ -49,7 +51,7 @@ public sealed class LeaseTerminatorTests
     public Task Lock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(bool inTransaction) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_hourTry, default))).LeaseId;
             await instance.Configuration.PutAsync("k", TestTransactions.Value("0") with { LeaseId = lease }, StateCondition.None, null);
             string ended = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("c", s_hourTry, default))).LeaseId;

@@ -169,7 +169,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_short, default));
             network.Strike(fault, RequestKind.Multi);
             await cluster.Observer.WaitForLockDelayAsync("report");
@@ -187,8 +187,8 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public Task Lock_delay_of_a_stopped_instance_is_ended_by_another_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination closing = cluster.Start();
-            Coordination staying = cluster.Start(o => o with { SweepInterval = TimeSpan.FromSeconds(1) });
+            CoordinationInstance closing = cluster.Start();
+            CoordinationInstance staying = cluster.Start(o => o with { SweepInterval = TimeSpan.FromSeconds(1) });
             await TestInstances.GrantedAsync(closing.Locks.AcquireAsync("report", s_short, default));
             await cluster.Observer.WaitForLockDelayAsync("report");
 

@@ -14,7 +14,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Leases.Tracking;
 
 /// <summary>
-/// Tests <see cref="LeaseObserver"/> when a client that holds thousands of leases dies, and all of them expire at the same moment.
+/// Tests <see cref="LeaseExpiryMonitor"/> when a client that holds thousands of leases dies, and all of them expire at the same moment.
 /// </summary>
 public sealed class MassExpiryTests
 {
@@ -31,9 +31,9 @@ public sealed class MassExpiryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination granting = cluster.Start(network: network);
+            CoordinationInstance granting = cluster.Start(network: network);
             await cluster.PassAsync(s_second);
-            Coordination probing = atOtherInstance ? cluster.Start() : granting;
+            CoordinationInstance probing = atOtherInstance ? cluster.Start() : granting;
             await cluster.PassAsync(s_second);
 
             // These 4,000 leases expire together, and the instance needs a while to end them all. The leases that the test checks below are
@@ -93,7 +93,7 @@ public sealed class MassExpiryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             QueueRecipe queues = instance.Queues;
             await AcquireManyAsync(instance, 1_500);
             await queues.SetAsync("leased", new QueueSettings { Backoff = TimeSpan.Zero }, StateCondition.None, null, default);
@@ -118,7 +118,7 @@ public sealed class MassExpiryTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await AcquireManyAsync(instance, leases);
             TimeSpan expiry = cluster.Now + s_ttl;
             LeaseGrant alive = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("alive", s_try, default));
@@ -134,7 +134,7 @@ public sealed class MassExpiryTests
             }
         });
 
-    private static async Task AcquireManyAsync(Coordination instance, int count)
+    private static async Task AcquireManyAsync(CoordinationInstance instance, int count)
     {
         foreach (int[] numbers in Enumerable.Range(0, count).Chunk(5_000))
         {
@@ -142,7 +142,7 @@ public sealed class MassExpiryTests
         }
     }
 
-    private static async Task AcquireOneOfEachKindAsync(Coordination instance)
+    private static async Task AcquireOneOfEachKindAsync(CoordinationInstance instance)
     {
         foreach (string name in new[] { "early", "late", "tried", "read" })
         {

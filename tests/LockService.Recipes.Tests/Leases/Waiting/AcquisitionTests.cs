@@ -80,7 +80,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             network.Stall(TimeSpan.FromMinutes(1));
             if (noticed)
@@ -102,7 +102,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(
+            CoordinationInstance instance = cluster.Start(
                 o => o with { StoreDeadline = TimeSpan.FromSeconds(4), SessionTimeout = TimeSpan.FromSeconds(60) },
                 network
             );
@@ -125,7 +125,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
@@ -149,7 +149,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(s_lasting, network);
+            CoordinationInstance instance = cluster.Start(s_lasting, network);
             await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, hangUp.Token);
@@ -169,7 +169,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(s_lasting, network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(s_lasting, network);
             await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("report", s_try, default));
             using var hangUp = new CancellationTokenSource();
             network.StallAtNext(RequestKind.Multi, s_stall);
@@ -189,7 +189,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination cutOff, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance cutOff, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task<AcquireResult> waiting = cutOff.Locks.AcquireAsync("a", s_bobWait with { Wait = 2 * s_second }, default);
             await cluster.PassAsync(s_second);
@@ -209,7 +209,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public Task Keyed_wait_that_ends_just_before_the_store_deadline_is_rejected_as_held() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.StartDistant(1, latencyMs: 10)[0];
+            CoordinationInstance instance = cluster.StartDistant(1, latencyMs: 10)[0];
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_bobWait, default));
             for (int ms = 2_200; ms < 2_500; ms += 15)
             {
@@ -223,7 +223,7 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination slow, Coordination other) = (await StartSlowAsync(cluster, network), cluster.Start());
+            (CoordinationInstance slow, CoordinationInstance other) = (await StartSlowAsync(cluster, network), cluster.Start());
             Task<AcquireResult> asking = slow.Locks.AcquireAsync("l", s_tenMinuteTry, default);
             await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 1);
 
@@ -237,12 +237,12 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public Task Cancelled_waiter_is_forgotten_although_its_cleanup_is_abandoned() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_hourTry, default));
             using var leaving = new CancellationTokenSource();
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, leaving.Token);
             await cluster.PassAsync(s_moment);
-            Assert.Single(instance.Get<LocalWaiters>().All);
+            Assert.Single(instance.Get<WaiterMailboxes>().All);
 
             // No retry can remove a waiter from a document that cannot be parsed, so the cleanup is abandoned at once.
             await cluster.Observer.SetDataAsync("/lockservice/locks/l", "garbage"u8.ToArray(), -1);
@@ -250,6 +250,6 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
             await cluster.PassAsync(s_second);
-            Assert.Empty(instance.Get<LocalWaiters>().All);
+            Assert.Empty(instance.Get<WaiterMailboxes>().All);
         });
 }

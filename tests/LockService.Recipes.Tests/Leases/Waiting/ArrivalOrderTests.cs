@@ -13,7 +13,7 @@ public sealed class ArrivalOrderTests
     public Task Waiter_at_the_holders_instance_is_not_overtaken_by_a_request_at_another_instance_10ms_later() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(2, 1);
+            CoordinationInstance[] instances = cluster.StartDistant(2, 1);
             await TestInstances.GrantedAsync(AcquireAsync(instances[1], "warm-up", "other"));
             LeaseGrant grant = await TestInstances.GrantedAsync(AcquireAsync(instances[0], "l", "holder"));
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
@@ -29,6 +29,6 @@ public sealed class ArrivalOrderTests
             await TestInstances.GrantedAsync(late);
         });
 
-    private static Task<AcquireResult> AcquireAsync(Coordination instance, string name, string owner) =>
+    private static Task<AcquireResult> AcquireAsync(CoordinationInstance instance, string name, string owner) =>
         instance.Locks.AcquireAsync(name, new AcquireOptions { Owner = owner, Wait = TimeSpan.FromMinutes(1) }, default);
 }

@@ -23,7 +23,7 @@ public sealed class DeletionWatcherTests
     public Task Waiters_are_woken_and_their_retry_gets_the_free_lock(string deleted, int withinMs) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await TestInstances.GrantedAsync(cluster.Start().Locks.AcquireAsync("l", s_hold, default));
             Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 2).Select(_ => instance.Locks.AcquireAsync("l", s_wait, default))];
             await cluster.PassAsync(TimeSpan.FromSeconds(2));
@@ -39,8 +39,8 @@ public sealed class DeletionWatcherTests
     public Task Waiters_are_still_granted_after_the_ephemeral_znode_of_their_instance_was_deleted() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
-            Coordination other = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
+            CoordinationInstance other = cluster.Start();
             LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hold, default));
             await cluster.PassAsync(TimeSpan.FromSeconds(2));
             await DeleteAsync(cluster.Observer, "/lockservice/sessions");

@@ -29,7 +29,7 @@ public sealed class KeyedWaiterTests
     public Task Grant_that_races_with_a_disconnect_blocks_the_lock_for_only_one_ttl() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination near, Coordination far) = (cluster.Start(), cluster.StartDistant(1, latencyMs: 20)[0]);
+            (CoordinationInstance near, CoordinationInstance far) = (cluster.Start(), cluster.StartDistant(1, latencyMs: 20)[0]);
             LeaseGrant held = await TestInstances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
             using var connection = new CancellationTokenSource();
             Task<AcquireResult> broken = far.Locks.AcquireAsync("a", Keyed("ann") with { Ttl = s_second }, connection.Token);
@@ -52,7 +52,7 @@ public sealed class KeyedWaiterTests
     public Task Retry_batched_with_the_grant_to_the_first_attempt_receives_that_lease(bool isBeforeRelease) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             _ = first.Locks.AcquireAsync("a", Keyed("ann"), default);
             await cluster.PassAsync(s_second);
@@ -80,7 +80,7 @@ public sealed class KeyedWaiterTests
     public Task Retry_keeps_its_position_while_the_first_attempt_is_still_waiting() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("b", Keyed("ann"), connection.Token);
@@ -103,7 +103,7 @@ public sealed class KeyedWaiterTests
     public Task Concurrent_requests_with_one_key_receive_the_same_lease() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             Task<AcquireResult> one = first.Locks.AcquireAsync("b", Keyed("ann"), default);
             await cluster.PassAsync(s_second);
@@ -121,7 +121,7 @@ public sealed class KeyedWaiterTests
     public Task Waiter_whose_idempotency_key_was_reused_for_another_lock_fails_when_its_turn_comes() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination first, Coordination second) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
             await cluster.PassAsync(s_second);
@@ -142,7 +142,7 @@ public sealed class KeyedWaiterTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination going, Coordination staying) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance going, CoordinationInstance staying) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
             await cluster.PassAsync(2 * s_second);
@@ -162,7 +162,7 @@ public sealed class KeyedWaiterTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination going, Coordination staying) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance going, CoordinationInstance staying) = (cluster.Start(network: network), cluster.Start());
             await TestInstances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
             await cluster.PassAsync(1.3 * s_second);
             network.StallAtNext(RequestKind.Multi, 2 * s_second);
@@ -181,7 +181,7 @@ public sealed class KeyedWaiterTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination away, Coordination staying) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance away, CoordinationInstance staying) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
             Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
             await cluster.PassAsync(2 * s_second);

@@ -26,7 +26,7 @@ public sealed class ParkedWaiterTests
     public Task Queue_position_is_kept_for_ten_seconds_after_the_shutdown(int away, string order) =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination staying, _, _) = await ShutDownAsync(cluster);
+            (CoordinationInstance staying, _, _) = await ShutDownAsync(cluster);
 
             await cluster.PassAsync(away * s_second);
             _ = AskAsync(staying, "ann");
@@ -39,7 +39,7 @@ public sealed class ParkedWaiterTests
     public Task Waiter_that_does_not_retry_blocks_no_other_waiter_and_is_removed() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination staying, LeaseGrant held, Task<AcquireResult> behind) = await ShutDownAsync(cluster);
+            (CoordinationInstance staying, LeaseGrant held, Task<AcquireResult> behind) = await ShutDownAsync(cluster);
 
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
             await TestInstances.GrantedAsync(behind);
@@ -49,9 +49,11 @@ public sealed class ParkedWaiterTests
             Assert.Equal("", await WaitersAsync(staying, "a"));
         });
 
-    private static async Task<(Coordination Staying, LeaseGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualCluster cluster)
+    private static async Task<(CoordinationInstance Staying, LeaseGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(
+        VirtualCluster cluster
+    )
     {
-        (Coordination going, Coordination staying) = (cluster.Start(), cluster.Start());
+        (CoordinationInstance going, CoordinationInstance staying) = (cluster.Start(), cluster.Start());
         LeaseGrant held = await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("a", s_long, default));
         Task<AcquireResult> cut = AskAsync(going, "ann");
         await cluster.PassAsync(s_second);
@@ -65,9 +67,9 @@ public sealed class ParkedWaiterTests
         return (staying, held, behind);
     }
 
-    private static Task<AcquireResult> AskAsync(Coordination instance, string owner) =>
+    private static Task<AcquireResult> AskAsync(CoordinationInstance instance, string owner) =>
         instance.Locks.AcquireAsync("a", s_long with { Owner = owner, Key = TestKeys.Request(owner) }, default);
 
-    private static async Task<string> WaitersAsync(Coordination instance, string name) =>
+    private static async Task<string> WaitersAsync(CoordinationInstance instance, string name) =>
         string.Join(',', (await instance.Locks.GetAsync(name, default)).Waiters.Select(waiter => waiter.Owner));
 }

@@ -20,7 +20,7 @@ public sealed class RemoteGrantWatcherTests
         {
             // This instance runs no background tasks, whose requests would be counted too.
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination here = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance here = cluster.StartWithoutSweeps(network: network);
             LockRecipe locks = here.Locks;
             LockRecipe other = cluster.Start().Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_try, default));
@@ -43,11 +43,11 @@ public sealed class RemoteGrantWatcherTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(
                 o => o with { SessionTimeout = TimeSpan.FromSeconds(30) },
                 network
             );
-            Coordination other = cluster.Start();
+            CoordinationInstance other = cluster.Start();
             LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hourTry, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_hourWait, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(5));

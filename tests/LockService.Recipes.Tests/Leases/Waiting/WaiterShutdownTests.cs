@@ -21,7 +21,7 @@ public sealed class WaiterShutdownTests
     public Task Waiter_that_arrives_late_in_a_shutdown_is_rejected_as_not_applied() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_holderTry, default));
             instance.Drain();
             await cluster.PassAsync(2 * s_second);
@@ -34,7 +34,7 @@ public sealed class WaiterShutdownTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination cutOff, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance cutOff, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = cutOff.Locks.AcquireAsync("a", Keyed(), default);
             await cluster.PassAsync(s_second);
@@ -52,7 +52,7 @@ public sealed class WaiterShutdownTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination going = await StartSlowAsync(cluster, network);
+            CoordinationInstance going = await StartSlowAsync(cluster, network);
             AcquireOptions shared = s_tenMinuteWait with { Mode = LockMode.Shared };
             Task<AcquireResult> asking = going.Locks.AcquireAsync("l", shared, default);
             await Eventually.TrueAsync("the write commits", async () =>

@@ -23,7 +23,7 @@ public sealed class WaiterTakeoverTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance silent, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_bobWait, default));
             using var hangUp = new CancellationTokenSource();
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), hangUp.Token)).AsTask();
@@ -50,7 +50,7 @@ public sealed class WaiterTakeoverTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance silent, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await cluster.PassAsync(s_second);
@@ -70,7 +70,7 @@ public sealed class WaiterTakeoverTests
     public Task Abandoned_attempt_that_arrives_late_does_not_displace_its_retry() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination thawed, Coordination healthy) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance thawed, CoordinationInstance healthy) = (cluster.Start(), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
             await cluster.PassAsync(s_second);
@@ -88,7 +88,7 @@ public sealed class WaiterTakeoverTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            (Coordination silent, Coordination healthy) = (cluster.Start(network: network), cluster.Start());
+            (CoordinationInstance silent, CoordinationInstance healthy) = (cluster.Start(network: network), cluster.Start());
             LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_holderTry, default));
             Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await cluster.PassAsync(s_second);

@@ -25,13 +25,13 @@ public sealed class DeliverySweepTests
     public Task Sweep_expires_the_message_leases_of_a_dead_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination dead = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance dead = cluster.StartWithoutSweeps())
             {
                 await dead.Queues.EnqueueAsync("q", Bodies(1), CancellationToken.None);
                 await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, CancellationToken.None);
             }
 
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             var queue = new QueueNodes(cluster.Observer, "q");
 
             await other.Get<DeliverySweep>().SweepAsync(CancellationToken.None);
@@ -55,7 +55,7 @@ public sealed class DeliverySweepTests
         Scenario.RunAsync(async cluster =>
         {
             TimeSpan time = TimeSpan.FromSeconds(50);
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.EnqueueAsync(
                 "q",
                 [Message(1) with { Delay = timer == "delay" ? time : TimeSpan.Zero }],
@@ -79,12 +79,12 @@ public sealed class DeliverySweepTests
     public Task Saved_time_of_a_delivery_does_not_apply_to_the_next_delivery() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(0), default);
             string lease = (await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default))[0].LeaseId;
             await cluster.PassAsync(40 * s_second);
             await instance.DisposeAsync();
-            await using (Coordination other = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance other = cluster.StartWithoutSweeps())
             {
                 await other.Queues.NackAsync("q", [lease], TimeSpan.Zero, default);
                 Assert.Single(await other.Queues.DequeueAsync("q", 1, TimeSpan.Zero, 50 * s_second, default));
@@ -98,7 +98,7 @@ public sealed class DeliverySweepTests
     public Task First_sweep_takes_over_a_delay_beyond_the_first_20_segments() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using (Coordination dead = cluster.StartWithoutSweeps())
+            await using (CoordinationInstance dead = cluster.StartWithoutSweeps())
             {
                 dead.Get<SharedClock>().Start(() => true);
                 await dead.Queues.EnqueueAsync("q", [Message(1) with { Delay = 10 * s_second }], null, default);
@@ -112,7 +112,7 @@ public sealed class DeliverySweepTests
                 await cluster.Observer.CreateAsync(tree.Segment(QueueFolder.Deliveries, new SegmentName(Priority: 9, i)));
             }
 
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             other.Get<SharedClock>().Start(() => true);
 
             await other.Get<DeliverySweep>().SweepAsync(default);

@@ -21,7 +21,7 @@ public sealed class QueueSweepTests
     public Task Deleted_queue_is_no_longer_referenced_in_memory() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
             string incarnation = Encoding.ASCII.GetString((await cluster.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));

@@ -138,7 +138,7 @@ public sealed class ConsumerFailureTests
                 ended.Add(message.LeaseId);
             }
 
-            SeenMessage seen = (await instances[0].Messages.FindAsync("q", id, default))!;
+            ListedMessage seen = (await instances[0].Messages.FindAsync("q", id, default))!;
             Assert.Equal((MessageState.Ready, 0), (seen.State, seen.DeliveryCount));
             Assert.Equal(Enumerable.Repeat(DeliveryEnd.Released, 5), seen.Deliveries.Select(delivery => delivery.Ended));
         });

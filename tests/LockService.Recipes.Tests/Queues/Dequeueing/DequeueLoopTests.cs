@@ -62,7 +62,9 @@ public sealed class DequeueLoopTests
             QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
             await cluster.Observer.DeleteAsync($"{tree.Backlog}/{znode}");
 
-            var error = await Assert.ThrowsAsync<WrongKindException>(() => queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            var error = await Assert.ThrowsAsync<UnreadableDataException>(() =>
+                queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default)
+            );
 
             Assert.Contains($"{tree.Backlog}/{znode} was deleted", error.Message, StringComparison.Ordinal);
             Assert.Contains((await queues.ListAsync("", "", 10, default)).Items, queue => queue.Name == "intact");
@@ -73,13 +75,13 @@ public sealed class DequeueLoopTests
     public Task Competing_instances_drain_a_queue_that_takes_longer_than_a_turn_to_load() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination[] instances = cluster.StartDistant(3, latencyMs: 30);
+            CoordinationInstance[] instances = cluster.StartDistant(3, latencyMs: 30);
             NewMessage[] messages = [.. Enumerable.Range(0, 30).Select(i => new NewMessage("1"u8.ToArray()) { Priority = i < 10 ? i : 0 })];
             await instances[0].Queues.EnqueueAsync("q", messages, null, default);
 
             await Task.WhenAll(instances.Select(ConsumeAsync));
 
-            static async Task ConsumeAsync(Coordination instance)
+            static async Task ConsumeAsync(CoordinationInstance instance)
             {
                 for (int i = 0; i < 10; i++)
                 {
@@ -118,7 +120,7 @@ public sealed class DequeueLoopTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_lease, default);
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             TimeSpan away = cluster.Now;
@@ -135,7 +137,7 @@ public sealed class DequeueLoopTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             await instance.Queues.EnqueueAsync("q", [Message(1)], null, CancellationToken.None);
             network.StallAtNext(RequestKind.Multi, TimeSpan.FromMilliseconds(100));
             Task<IReadOnlyList<LeasedMessage>> served = instance.Queues.DequeueAsync(
@@ -168,7 +170,7 @@ public sealed class DequeueLoopTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using Coordination instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             await instance.Queues.EnqueueAsync("q", [Message(1), Message(2)], null, CancellationToken.None);
             await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, CancellationToken.None);
             network.Stall(TimeSpan.FromSeconds(4));

@@ -119,7 +119,7 @@ public sealed class MessageGroupsTests
             {
                 case "remove":
                     Assert.Equal(
-                        MessageChange.Done,
+                        MessageChangeResult.Done,
                         await queues.Messages.RemoveAsync("q", first, isForced: false, null, CancellationToken.None)
                     );
                     break;

@@ -41,7 +41,7 @@ public sealed class MessageLeaserTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
             await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
             network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(4));

@@ -84,16 +84,16 @@ public sealed class QueueWatcherTests(ZooKeeperFixture zookeeper) : IClassFixtur
     public Task Watcher_logs_a_bug_and_keeps_watching() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             var log = new FakeLogger<BackgroundWork>();
             var inbox = new QueueInbox();
             int asked = 0;
 
             // The second call comes while the watcher waits for a change.
             bool IsWanted() => ++asked == 2 ? throw new InvalidOperationException("Injected.") : asked < 10;
-            CachedQueue queue = instance.Get<LocalQueues>().GetOrAdd("q").Cache;
+            QueueTailCache tailCache = instance.Get<LocalQueues>().GetOrAdd("q").TailCache;
             new QueueWatcher(
-                queue,
+                tailCache,
                 inbox,
                 instance.Get<QueueStore>(),
                 new BackgroundWork(cluster.Clock, log),
@@ -108,7 +108,7 @@ public sealed class QueueWatcherTests(ZooKeeperFixture zookeeper) : IClassFixtur
 
     private static QueueWatcher NewWatcher(TestInstance instance, QueueInbox inbox, Func<bool> isWanted) =>
         new(
-            instance.Get<LocalQueues>().GetOrAdd("q").Cache,
+            instance.Get<LocalQueues>().GetOrAdd("q").TailCache,
             inbox,
             instance.Get<QueueStore>(),
             instance.Get<BackgroundWork>(),

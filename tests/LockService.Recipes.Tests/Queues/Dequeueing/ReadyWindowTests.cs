@@ -150,7 +150,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         QueueStore store = instance.Get<QueueStore>();
         TtlTimers ttls = instance.Get<TtlTimers>();
         var indexWatcher = new QueueIndexWatcher(ttls, store, instance.Get<BackgroundWork>(), TimeProvider.System);
-        var window = new ReadyWindow(new CachedQueue("q", store), _inbox, indexWatcher, ttls, store);
+        var window = new ReadyWindow(new QueueTailCache("q", store), _inbox, indexWatcher, ttls, store);
         Assert.True(await window.RefreshAsync(instance.Sessions.Current, latest: true, default));
         return window;
     }

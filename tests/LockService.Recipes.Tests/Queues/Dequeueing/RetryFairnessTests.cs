@@ -100,7 +100,7 @@ public sealed class RetryFairnessTests
     public Task Dequeue_reads_little_however_many_retries_are_ready(int retries) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             List<string[]> batches = [];
             for (int i = 0; i < retries; i += 50)
             {
@@ -116,7 +116,7 @@ public sealed class RetryFairnessTests
             await other.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), default);
             VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(10);
-            await using Coordination distant = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance distant = cluster.StartWithoutSweeps(network: network);
 
             // A new instance spends some round trips on finding the directories of both kinds of message, and on opening its pipelines.
             LeasedMessage message = (await TakeAsync(distant.Queues, 2))[0];

@@ -30,7 +30,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Acknowledgement_frees_the_key_for_later_operations_of_its_transaction(string steps, int[] stored) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.SetAsync("q", s_untilAcked with { MaxLength = 1 }, StateCondition.None, null, default);
             await instance.Queues.EnqueueAsync("q", [Keyed(-1)], null, default);
             LeasedMessage leased = Assert.Single(await DequeueAsync(instance));
@@ -57,8 +57,8 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Message_is_not_dropped_as_the_duplicate_of_a_message_that_is_acknowledged_before_the_commit(bool inTransaction) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = cluster.Start();
-            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            CoordinationInstance fast = cluster.Start();
+            CoordinationInstance slow = cluster.StartDistant(1, latencyMs: 20)[0];
             await RaceAsync(cluster, async (queue, pause) =>
             {
                 await slow.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
@@ -81,8 +81,8 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Expired_key_that_is_deleted_and_used_again_during_an_enqueue_admits_one_message(bool inTransaction) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = cluster.Start();
-            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            CoordinationInstance fast = cluster.Start();
+            CoordinationInstance slow = cluster.StartDistant(1, latencyMs: 20)[0];
             await RaceAsync(cluster, async (queue, pause) =>
             {
                 await slow.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
@@ -104,8 +104,8 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Delayed_sweep_does_not_delete_a_key_that_was_deleted_and_used_again_meanwhile() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination fast = cluster.Start();
-            Coordination slow = cluster.StartDistant(1, latencyMs: 20)[0];
+            CoordinationInstance fast = cluster.Start();
+            CoordinationInstance slow = cluster.StartDistant(1, latencyMs: 20)[0];
             await RaceAsync(cluster, async (queue, pause) =>
             {
                 await fast.Queues.SetAsync(queue, s_untilAcked, StateCondition.None, null, default);
@@ -131,7 +131,7 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Duplicate_is_accepted_by_a_full_queue(bool inTransaction) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 1 }, StateCondition.None, null, default);
 
             IReadOnlyList<string> ids = await EnqueueAsync(instance, "q", [Keyed(1), Keyed(2)], inTransaction);
@@ -148,8 +148,8 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task Batch_of_100_keys_at_another_instance_takes_a_few_round_trips(DeduplicationScope scope, bool inTransaction, int firstKey) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination first = cluster.Start();
-            Coordination distant = cluster.StartDistant(1, latencyMs: 10)[0];
+            CoordinationInstance first = cluster.Start();
+            CoordinationInstance distant = cluster.StartDistant(1, latencyMs: 10)[0];
             await first.Queues.SetAsync("q", new QueueSettings { Deduplicate = scope }, StateCondition.None, null, default);
             IReadOnlyList<string> ids = await EnqueueAsync(first, "q", Batch(0), inTransaction: false);
             await distant.Queues.EnqueueAsync("warm-up", [Keyed(0)], null, default);
@@ -276,11 +276,11 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     private static NewMessage Keyed(int number, string? key = "key") => new(TestMessages.Bodies(number)[0]) { DeduplicationKey = key };
 
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue = "q") =>
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(CoordinationInstance instance, string queue = "q") =>
         instance.Queues.DequeueAsync(queue, 10, TimeSpan.Zero, s_lease, default);
 
     private static async Task<IReadOnlyList<string>> EnqueueAsync(
-        Coordination instance,
+        CoordinationInstance instance,
         string queue,
         NewMessage[] messages,
         bool inTransaction

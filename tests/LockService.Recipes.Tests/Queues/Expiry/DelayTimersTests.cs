@@ -22,8 +22,8 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
     public Task Wall_clock_error_of_an_hour_affects_no_delay_or_ttl(int hours) =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination right = cluster.Start();
-            await using var wrong = new Coordination(
+            CoordinationInstance right = cluster.Start();
+            await using var wrong = new CoordinationInstance(
                 cluster.Options(),
                 new FaultyClock(cluster.Clock)
                 {
@@ -71,7 +71,7 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
     public Task Delay_timers_of_messages_purged_by_another_instance_are_pruned_while_a_valid_timer_fires_on_time() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination instance, QueueRecipe other) = (cluster.Start(), cluster.Start().Queues);
+            (CoordinationInstance instance, QueueRecipe other) = (cluster.Start(), cluster.Start().Queues);
             NewMessage[] hundred = [.. Enumerable.Range(0, 100).Select(i => Message(i) with { Delay = TimeSpan.FromHours(1) })];
             await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, CancellationToken.None);
             TimeSpan begin = cluster.Now;
@@ -93,10 +93,10 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
     public Task Delay_ends_on_time_after_its_instance_has_stopped() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination gone = cluster.Start();
+            CoordinationInstance gone = cluster.Start();
             await gone.Queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, CancellationToken.None);
             TimeSpan begin = cluster.Now;
-            Coordination next = cluster.Start();
+            CoordinationInstance next = cluster.Start();
             await cluster.PassAsync(TimeSpan.FromMinutes(1));
             Assert.Equal(1, (await next.Queues.GetAsync("q", CancellationToken.None))!.Delayed);
             await gone.DisposeAsync();
@@ -123,9 +123,9 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
             string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, CancellationToken.None))[
                 0
             ].MessageId;
-            Coordination gone = cluster.Start();
+            CoordinationInstance gone = cluster.Start();
             Assert.Equal(
-                MessageChange.Done,
+                MessageChangeResult.Done,
                 (await gone.Queues.Messages.ChangeAsync("q", id, TimeSpan.FromSeconds(seconds), null, null, CancellationToken.None)).Change
             );
             if (seconds == 0)

@@ -46,9 +46,9 @@ public sealed class MessageTtlTests
     public Task Expired_message_is_invisible_to_every_operation_before_it_is_deleted(string state) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination survivor = StartWithoutSweeps(cluster);
+            await using CoordinationInstance survivor = StartWithoutSweeps(cluster);
             QueueRecipe queues = survivor.Queues;
-            Coordination stopped = cluster.Start();
+            CoordinationInstance stopped = cluster.Start();
             string id = await ArrangeAsync(stopped.Queues, state);
             await stopped.DisposeAsync();
             await cluster.PassAsync(s_afterTtl);
@@ -61,8 +61,11 @@ public sealed class MessageTtlTests
             }
 
             Assert.Null(await queues.Messages.FindAsync("q", id, default));
-            Assert.Equal(MessageChange.NotFound, (await queues.Messages.ChangeAsync("q", id, TimeSpan.Zero, 7, null, default)).Change);
-            Assert.Equal(MessageChange.NotFound, await queues.Messages.RemoveAsync("q", id, isForced: false, null, default));
+            Assert.Equal(
+                MessageChangeResult.NotFound,
+                (await queues.Messages.ChangeAsync("q", id, TimeSpan.Zero, 7, null, default)).Change
+            );
+            Assert.Equal(MessageChangeResult.NotFound, await queues.Messages.RemoveAsync("q", id, isForced: false, null, default));
             Assert.Equal(0, await queues.Messages.RedriveAsync("q", null, null, default));
             Assert.Equal(0, await queues.Messages.PurgeAsync("q", null, null, default));
             Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
@@ -73,9 +76,9 @@ public sealed class MessageTtlTests
     public Task Expired_message_frees_its_capacity_deduplication_key_and_group_after_its_instance_stopped(string state) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination survivor = StartWithoutSweeps(cluster);
+            await using CoordinationInstance survivor = StartWithoutSweeps(cluster);
             QueueRecipe queues = survivor.Queues;
-            Coordination stopped = cluster.Start();
+            CoordinationInstance stopped = cluster.Start();
             string expired = await ArrangeAsync(stopped.Queues, state, maxLength: 1);
             await stopped.DisposeAsync();
             await cluster.PassAsync(s_afterTtl);
@@ -144,13 +147,13 @@ public sealed class MessageTtlTests
     public Task Instance_that_has_just_started_does_not_deliver_an_expired_message() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination timekeeper = StartWithoutSweeps(cluster);
-            Coordination stopped = cluster.Start();
+            await using CoordinationInstance timekeeper = StartWithoutSweeps(cluster);
+            CoordinationInstance stopped = cluster.Start();
             await ArrangeAsync(stopped.Queues, "ready");
             await stopped.DisposeAsync();
             await cluster.PassAsync(s_afterTtl);
             Assert.Equal(1, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
-            await using Coordination fresh = cluster.StartWithoutSweeps();
+            await using CoordinationInstance fresh = cluster.StartWithoutSweeps();
 
             Task<IReadOnlyList<LeasedMessage>> dequeue = fresh.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default);
             await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
@@ -167,7 +170,7 @@ public sealed class MessageTtlTests
             await ArrangeAsync(queues, "ready");
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_long, default)).LeaseId];
             await cluster.PassAsync(s_afterTtl);
-            await using Coordination fresh = cluster.StartWithoutSweeps();
+            await using CoordinationInstance fresh = cluster.StartWithoutSweeps();
 
             Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
             await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
@@ -200,9 +203,9 @@ public sealed class MessageTtlTests
     /// Starts an instance that only keeps the shared clock running. A fully started instance would sweep and take over the TTL timers when
     /// another instance stops.
     /// </summary>
-    private static Coordination StartWithoutSweeps(VirtualCluster cluster)
+    private static CoordinationInstance StartWithoutSweeps(VirtualCluster cluster)
     {
-        Coordination instance = cluster.StartWithoutSweeps();
+        CoordinationInstance instance = cluster.StartWithoutSweeps();
         instance.Get<SharedClock>().Start(() => true);
         return instance;
     }
@@ -223,7 +226,7 @@ public sealed class MessageTtlTests
                 Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], state == "returned" ? TimeSpan.Zero : s_long, default));
                 break;
             case "postponed":
-                Assert.Equal(MessageChange.Done, (await queues.Messages.ChangeAsync("q", id, s_long, null, null, default)).Change);
+                Assert.Equal(MessageChangeResult.Done, (await queues.Messages.ChangeAsync("q", id, s_long, null, null, default)).Change);
                 break;
             case "reprioritized":
                 id = (await queues.Messages.ChangeAsync("q", id, null, 5, null, default)).MessageId;

@@ -11,7 +11,9 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Indexing;
 
-/// <summary>Tests the cost and the order of dequeues that use a <see cref="QueueIndex"/>, and its <see cref="QueueIndexWatcher"/>.</summary>
+/// <summary>
+/// Tests the cost and the order of dequeues that use a <see cref="QueueIndex"/>, and its <see cref="QueueIndexWatcher"/>.
+/// </summary>
 public sealed class QueueIndexTests
 {
     private const int MaxBytesPerDelivery = 20_000;
@@ -102,10 +104,10 @@ public sealed class QueueIndexTests
     public Task Events_are_applied_only_between_two_uses_of_the_index() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await EnqueueAsync(instance.Queues, [Message(1, "a")]);
             QueueStore store = instance.Get<QueueStore>();
-            VersionedTail tail = (await new CachedQueue("q", store).FindAsync(cluster.Observer, default))!;
+            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(cluster.Observer, default))!;
             var watcher = new QueueIndexWatcher(instance.Get<TtlTimers>(), store, instance.Get<BackgroundWork>(), cluster.Clock);
             await watcher.OpenAsync(cluster.Observer, tail, default);
             List<int> blockedGroups = [];
@@ -127,9 +129,9 @@ public sealed class QueueIndexTests
     public Task Expired_blocker_unblocks_its_group_although_the_instance_with_its_timer_has_stopped() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination indexed = cluster.Start(options => options with { SweepInterval = s_hour });
+            CoordinationInstance indexed = cluster.Start(options => options with { SweepInterval = s_hour });
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
-            await using (Coordination other = cluster.Start(options => options with { SweepInterval = s_hour }))
+            await using (CoordinationInstance other = cluster.Start(options => options with { SweepInterval = s_hour }))
             {
                 // Group a opens the index before a dequeue reaches group b.
                 NewMessage urgent = Message(0, "a") with { Priority = 2 };
@@ -164,8 +166,8 @@ public sealed class QueueIndexTests
     public Task Unused_index_removes_its_watch_after_ten_minutes_or_after_many_events(bool isBusy) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using Coordination indexed = cluster.StartWithoutSweeps();
-            await using Coordination other = cluster.StartWithoutSweeps();
+            await using CoordinationInstance indexed = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
             await BlockGroupsAsync(cluster, other.Queues, Outage.HungConsumers, groups: 1);
             await OpenIndexAsync(indexed.Queues, other.Queues);
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
@@ -180,12 +182,12 @@ public sealed class QueueIndexTests
     /// <summary>Counts the bytes from ZooKeeper at two new instances after their first deliveries, and again after a reconnect.</summary>
     private static async Task CheckCostAsync(VirtualCluster cluster, Outage outage, int groups)
     {
-        Coordination producer = cluster.Start();
+        CoordinationInstance producer = cluster.Start();
         await BlockGroupsAsync(cluster, producer.Queues, outage, groups);
         await EnqueueAsync(producer.Queues, Enumerable.Range(1, 100).Select(number => Message(number, $"healthy {number % 20}")));
         VirtualNetwork network = cluster.NewNetwork();
-        await using Coordination one = cluster.StartWithoutSweeps(network: network);
-        await using Coordination two = cluster.StartWithoutSweeps(network: network);
+        await using CoordinationInstance one = cluster.StartWithoutSweeps(network: network);
+        await using CoordinationInstance two = cluster.StartWithoutSweeps(network: network);
         QueueRecipe[] consumers = [one.Queues, one.Queues, one.Queues, two.Queues, two.Queues, two.Queues];
 
         await CheckAsync();

@@ -32,7 +32,7 @@ public sealed class DeliveryRecordTests
                 }
             }
 
-            SeenMessage dead = (await queues.Messages.FindAsync("q", id, CancellationToken.None))!;
+            ListedMessage dead = (await queues.Messages.FindAsync("q", id, CancellationToken.None))!;
 
             Assert.Equal((MessageState.Dead, 7), (dead.State, dead.DeliveryCount));
             Assert.Equal(
@@ -80,7 +80,7 @@ public sealed class DeliveryRecordTests
                 Assert.Empty(await queues.NackAsync(queue, leases, TimeSpan.Zero, CancellationToken.None, reason));
             }
 
-            SeenMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, CancellationToken.None))!.Items[0];
+            ListedMessage first = (await queues.Messages.ListAsync(queue, MessageState.Dead, "", 1, CancellationToken.None))!.Items[0];
             Assert.Equal([null, null, null, null, reason], first.Deliveries.Select(delivery => delivery.Reason));
         });
 

@@ -14,7 +14,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Queues.Storage;
 
 /// <summary>
-/// Tests queues that span several segments (<see cref="SegmentName"/>), their maximum length (<see cref="QueueCapacity"/>) and their
+/// Tests queues that span several segments (<see cref="SegmentName"/>), their maximum length (<see cref="QueueLengthLimiter"/>) and their
 /// deletion (<see cref="BacklogRemoval"/>).
 /// </summary>
 /// <remarks>A segment is a parent znode for up to 1,024 consecutive messages.</remarks>

@@ -7,14 +7,16 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Telemetry;
 
-/// <summary>Tests a queue's time without progress (<see cref="AckTimes"/>), on which the alert QueueStalled and the console rest.</summary>
+/// <summary>
+/// Tests a queue's time without progress (<see cref="LastAckTracker"/>), on which the alert QueueStalled and the console rest.
+/// </summary>
 public sealed class QueueStallTests
 {
     [Fact]
     public Task Queues_without_acknowledgements_stall_and_others_do_not_as_seen_by_a_new_instance() =>
         Scenario.RunAsync(async cluster =>
         {
-            (Coordination one, Coordination other) = (cluster.Start(), cluster.Start());
+            (CoordinationInstance one, CoordinationInstance other) = (cluster.Start(), cluster.Start());
             foreach (string queue in (string[])["abandoned", "hung", "slow", "slow-elsewhere", "paused"])
             {
                 await EnqueueAsync(one, queue, 10);
@@ -36,7 +38,7 @@ public sealed class QueueStallTests
             await cluster.PassAsync(TimeSpan.FromSeconds(15));
             await one.DisposeAsync();
             await other.DisposeAsync();
-            Coordination next = cluster.Start();
+            CoordinationInstance next = cluster.Start();
 
             Assert.Equal((12, 12), await MinutesAsync(next, "abandoned"));
             Assert.Equal((12, 12), await MinutesAsync(next, "hung"));
@@ -55,7 +57,7 @@ public sealed class QueueStallTests
     public Task Age_counts_from_the_first_due_time_through_retries_and_restarts_with_a_redrive() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 2 }, StateCondition.None, null, default);
             await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
             await EnqueueAsync(instance, "q", 1, TimeSpan.FromMinutes(1));
@@ -78,7 +80,7 @@ public sealed class QueueStallTests
     public Task Nack_that_removes_an_expired_message_is_no_progress() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             var message = new NewMessage("{}"u8.ToArray());
             await instance.Queues.EnqueueAsync("q", [message with { TimeToLive = TimeSpan.FromSeconds(30) }, message], null, default);
             LeasedMessage leased = Assert.Single(await DequeueAsync(instance, "q"));
@@ -94,7 +96,7 @@ public sealed class QueueStallTests
     public Task Postponed_message_keeps_its_age_and_is_work_only_from_the_time_it_is_due() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await EnqueueAsync(instance, "q", 1);
             await ReleaseAsync(instance, "q", 1, TimeSpan.FromMinutes(2));
             await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
@@ -112,7 +114,7 @@ public sealed class QueueStallTests
     public Task Operator_postpones_a_failed_message_and_brings_it_forward_again() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await EnqueueAsync(instance, "q", 1);
             string id = await FailAsync(instance, "q");
 
@@ -129,7 +131,7 @@ public sealed class QueueStallTests
     public Task Postponed_messages_do_not_hide_the_work_behind_them() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             await EnqueueAsync(instance, "q", 40);
             await ReleaseAsync(instance, "q", 40, TimeSpan.FromHours(1));
             await cluster.PassAsync(TimeSpan.FromMinutes(1));
@@ -140,13 +142,13 @@ public sealed class QueueStallTests
             Assert.Equal((2, 1), await MinutesAsync(instance, "q"));
         });
 
-    private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(Coordination instance, string queue)
+    private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(CoordinationInstance instance, string queue)
     {
         QueueState state = (await instance.Queues.GetAsync(queue, default))!;
         return ((int?)state.OldestAge?.TotalMinutes, (int)state.WithoutProgress.TotalMinutes);
     }
 
-    private static async Task EnqueueAsync(Coordination instance, string queue, int count, TimeSpan delay = default) =>
+    private static async Task EnqueueAsync(CoordinationInstance instance, string queue, int count, TimeSpan delay = default) =>
         await instance.Queues.EnqueueAsync(
             queue,
             [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()) { Delay = delay }, count)],
@@ -154,24 +156,24 @@ public sealed class QueueStallTests
             default
         );
 
-    private static async Task<string> FailAsync(Coordination instance, string queue)
+    private static async Task<string> FailAsync(CoordinationInstance instance, string queue)
     {
         LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
         Assert.Empty(await instance.Queues.NackAsync(queue, [message.LeaseId], TimeSpan.FromMinutes(1), CancellationToken.None));
         return message.MessageId;
     }
 
-    private static async Task ReleaseAsync(Coordination instance, string queue, int count, TimeSpan delay)
+    private static async Task ReleaseAsync(CoordinationInstance instance, string queue, int count, TimeSpan delay)
     {
         string[] leaseIds = [.. (await DequeueAsync(instance, queue, count)).Select(message => message.LeaseId)];
         Assert.Equal(count, leaseIds.Length);
         Assert.Empty(await instance.Queues.NackAsync(queue, leaseIds, delay, CancellationToken.None, outcome: DeliveryEnd.Released));
     }
 
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance, string queue, int max = 1) =>
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(CoordinationInstance instance, string queue, int max = 1) =>
         instance.Queues.DequeueAsync(queue, max, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), null, default);
 
-    private static async Task ConsumeAsync(Coordination instance, string queue)
+    private static async Task ConsumeAsync(CoordinationInstance instance, string queue)
     {
         LeasedMessage message = Assert.Single(await DequeueAsync(instance, queue));
         Assert.Empty(await instance.Queues.AckAsync(queue, [message.LeaseId], CancellationToken.None));

@@ -22,7 +22,7 @@ public sealed class CancelledRequestTests
     public Task Increment_cancelled_before_its_write_is_not_applied() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             CounterRecipe counters = instance.Counters;
 
             await RunTwiceAndCancelOnceAsync(cluster, instance, (key, token) =>
@@ -36,7 +36,7 @@ public sealed class CancelledRequestTests
     public Task Enqueue_cancelled_before_its_write_is_not_applied() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             QueueRecipe queues = instance.Queues;
 
             await RunTwiceAndCancelOnceAsync(cluster, instance, (key, token) =>
@@ -50,7 +50,7 @@ public sealed class CancelledRequestTests
     public Task Dequeue_cancelled_before_its_write_delivers_no_message() =>
         Scenario.RunAsync(async cluster =>
         {
-            Coordination instance = cluster.Start();
+            CoordinationInstance instance = cluster.Start();
             QueueRecipe queues = instance.Queues;
             await queues.EnqueueAsync("q", [new("1"u8.ToArray()), new("2"u8.ToArray()), new("3"u8.ToArray())], key: null, default);
 
@@ -97,7 +97,7 @@ public sealed class CancelledRequestTests
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             await CallAsync(default);
             network.Stall(TimeSpan.FromSeconds(1));
             Task ahead = CallAsync(default);
@@ -154,7 +154,7 @@ public sealed class CancelledRequestTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             network.Latency = TimeSpan.FromMilliseconds(15);
-            Coordination instance = cluster.Start(network: network);
+            CoordinationInstance instance = cluster.Start(network: network);
             for (int i = 0; i < 5; i++)
             {
                 await instance.Queues.EnqueueAsync("x", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], key: null, default);
@@ -194,7 +194,7 @@ public sealed class CancelledRequestTests
     /// <summary>Two requests fill the instance's caches, so that the third could be written without waiting for a read.</summary>
     private static async Task RunTwiceAndCancelOnceAsync(
         VirtualCluster cluster,
-        Coordination instance,
+        CoordinationInstance instance,
         Func<KeyedRequest, CancellationToken, Task> send
     )
     {

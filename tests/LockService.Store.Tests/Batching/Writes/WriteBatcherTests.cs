@@ -28,7 +28,7 @@ public sealed class WriteBatcherTests
         {
             VirtualNetwork network = cluster.NewNetwork();
             var clock = new FaultyClock(cluster.Clock) { TimersEarlyBy = TimeSpan.FromMilliseconds(timersEarlyMs) };
-            await using var instance = new Coordination(cluster.Options(network), clock, cluster.NewLogs());
+            await using var instance = new CoordinationInstance(cluster.Options(network), clock, cluster.NewLogs());
             await CallAsync();
             network.Stall(TimeSpan.FromSeconds(3.5));
 
@@ -92,7 +92,7 @@ public sealed class WriteBatcherTests
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
             await Task.Delay(TimeSpan.FromSeconds(0.2), Clock);
-            CurrentBatch.KeepPending(Clock);
+            CurrentBatch.PruneToPending(Clock);
             if (deadline.Timestamp < stallEnd.Timestamp)
             {
                 await Task.Delay(deadline.Remaining(Clock), Clock);

@@ -61,7 +61,7 @@ internal sealed class Caller(Scheduler scheduler, Machine outside, Func<IReadOnl
     /// <param name="hangUp">Disconnects the client.</param>
     internal async Task<Response<T>> AskAsync<T>(
         int number,
-        Func<Coordination, CancellationToken, Task<Response<T>>> call,
+        Func<CoordinationInstance, CancellationToken, Task<Response<T>>> call,
         TimeSpan wait = default,
         bool repeats = false,
         CancellationToken hangUp = default
@@ -88,7 +88,7 @@ internal sealed class Caller(Scheduler scheduler, Machine outside, Func<IReadOnl
 
     private async Task<Response<T>> SendAsync<T>(
         ServiceInstance instance,
-        Func<Coordination, CancellationToken, Task<Response<T>>> call,
+        Func<CoordinationInstance, CancellationToken, Task<Response<T>>> call,
         TimeSpan patience,
         CancellationToken hangUp
     )

@@ -5,7 +5,7 @@ using LockService.Simulation.Network;
 namespace LockService.Simulation.Clients;
 
 /// <summary>A simulated instance of the service, running on its own <see cref="Machines.Machine"/>.</summary>
-internal sealed class ServiceInstance(Machine machine, Coordination coordination, IReadOnlyList<SimulatedSession> sessions)
+internal sealed class ServiceInstance(Machine machine, CoordinationInstance coordination, IReadOnlyList<SimulatedSession> sessions)
 {
     private static readonly TimeSpan s_drainDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_finishing = TimeSpan.FromSeconds(5);
@@ -13,7 +13,7 @@ internal sealed class ServiceInstance(Machine machine, Coordination coordination
 
     internal Machine Machine => machine;
 
-    internal Coordination Coordination => coordination;
+    internal CoordinationInstance Coordination => coordination;
 
     /// <summary>All its ZooKeeper sessions, including ended ones.</summary>
     internal IReadOnlyList<SimulatedSession> Sessions => sessions;

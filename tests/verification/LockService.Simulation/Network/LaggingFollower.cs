@@ -12,7 +12,7 @@ namespace LockService.Simulation.Network;
 internal sealed class LaggingFollower
 {
     private readonly Scheduler _scheduler;
-    private readonly ServerCore _core;
+    private readonly ServerStateMachine _stateMachine;
     private readonly LeadersClock _clock;
     private readonly Func<TimeSpan> _lag;
     private readonly Queue<Change> _changes = new();
@@ -32,9 +32,9 @@ internal sealed class LaggingFollower
     )
     {
         (_scheduler, _clock, _lag) = (scheduler, new LeadersClock(clock), lag);
-        _core = new ServerCore(options, _clock, new MemoryStore(disk), Outbox);
-        new Witness().Follow(_core, Outbox);
-        _core.Flush();
+        _stateMachine = new ServerStateMachine(options, _clock, new MemoryStore(disk), Outbox);
+        new Witness().Follow(_stateMachine, Outbox);
+        _stateMachine.Flush();
     }
 
     internal Outbox Outbox { get; } = new();
@@ -59,10 +59,10 @@ internal sealed class LaggingFollower
         while (client.Waiting.TryPeek(out (byte[] Frame, bool IsOrdered) next) && !next.IsOrdered)
         {
             client.Waiting.Dequeue();
-            _core.Handle(client.AtFollower!, next.Frame);
+            _stateMachine.Handle(client.AtFollower!, next.Frame);
         }
 
-        _core.Flush();
+        _stateMachine.Flush();
     }
 
     private void Apply()
@@ -76,7 +76,7 @@ internal sealed class LaggingFollower
         _clock.Time = time;
         if (frame is null)
         {
-            _core.Disconnected(client.AtFollower!);
+            _stateMachine.Disconnected(client.AtFollower!);
             return;
         }
 
@@ -85,10 +85,10 @@ internal sealed class LaggingFollower
             client.Waiting.Dequeue();
         }
 
-        _core.Handle(client.AtFollower!, frame);
-        if (_core.Zxid != zxid)
+        _stateMachine.Handle(client.AtFollower!, frame);
+        if (_stateMachine.Zxid != zxid)
         {
-            throw new InvalidOperationException($"The follower is at {_core.Zxid}, where the leader was at {zxid}.");
+            throw new InvalidOperationException($"The follower is at {_stateMachine.Zxid}, where the leader was at {zxid}.");
         }
 
         Response(client);

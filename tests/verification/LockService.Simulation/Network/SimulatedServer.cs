@@ -41,7 +41,7 @@ internal sealed class SimulatedServer
     private readonly List<SessionIdentity> _ending = [];
 
     private Outbox _outbox = new();
-    private ServerCore? _core;
+    private ServerStateMachine? _stateMachine;
     private LaggingFollower? _follower;
     private int _incarnation;
     private bool _isFlushing;
@@ -59,15 +59,15 @@ internal sealed class SimulatedServer
         _isWitnessed = isWitnessed;
         _machine = new Machine(scheduler, random);
         // Initialize the disk once, so that the leader and the follower start from the same state.
-        _ = new ServerCore(options, _machine.Clock, Disk, new Outbox());
+        _ = new ServerStateMachine(options, _machine.Clock, Disk, new Outbox());
         Start();
     }
 
     internal VirtualClock Clock => _machine.Clock;
 
-    internal bool IsUp => _core is not null;
+    internal bool IsUp => _stateMachine is not null;
 
-    internal int WatchCount => _core!.WatchCount;
+    internal int WatchCount => _stateMachine!.WatchCount;
 
     /// <summary>The record of all committed transactions.</summary>
     internal Witness Witness { get; } = new();
@@ -84,14 +84,14 @@ internal sealed class SimulatedServer
     internal void StartWitness()
     {
         _isWitnessed = true;
-        Witness.Follow(_core!, _outbox);
+        Witness.Follow(_stateMachine!, _outbox);
     }
 
     internal void Start()
     {
         _outbox = new Outbox();
         _follower = _lag is null ? null : new LaggingFollower(_scheduler, _options, new(_disk), _machine.Clock, _lag);
-        _core = new ServerCore(_options, _machine.Clock, Disk, _outbox);
+        _stateMachine = new ServerStateMachine(_options, _machine.Clock, Disk, _outbox);
         _isFlushing = false;
         _sweptAt = _scheduler.Now;
         if (_isWitnessed)
@@ -107,13 +107,13 @@ internal sealed class SimulatedServer
         _ending.Clear();
 
         int incarnation = ++_incarnation;
-        _machine.After(ServerCore.TickInterval, () => Tick(incarnation));
+        _machine.After(ServerStateMachine.TickInterval, () => Tick(incarnation));
     }
 
     /// <summary>Crashes the server. Uncommitted writes are lost, and their clients get no reply.</summary>
     internal void Crash()
     {
-        _core = null;
+        _stateMachine = null;
         _follower?.IsDead = true;
         _uncommitted.Clear();
         _incarnation++;
@@ -138,7 +138,7 @@ internal sealed class SimulatedServer
 
     internal void Receive(ServedClient client, byte[]? frame)
     {
-        if (_core is null || !_clients.Contains(client))
+        if (_stateMachine is null || !_clients.Contains(client))
         {
             return;
         }
@@ -182,7 +182,7 @@ internal sealed class SimulatedServer
     /// <summary>Ends a session by taking it over on another connection and closing it.</summary>
     internal void Expire(SessionIdentity session)
     {
-        if (_core is not null && session.Id != 0)
+        if (_stateMachine is not null && session.Id != 0)
         {
             using var writer = new JuteWriter();
             new ConnectRequest(0, (int)session.Timeout.TotalMilliseconds, session.Id, session.Password).WriteTo(writer);
@@ -224,7 +224,7 @@ internal sealed class SimulatedServer
 
         bool isOrdered = client.IsBehind || client.AtLeader.Session is null || IsOrdered(frame);
         DateTimeOffset now = _machine.Clock.GetUtcNow();
-        _core!.Handle(client.AtLeader, frame);
+        _stateMachine!.Handle(client.AtLeader, frame);
         if (_isWitnessed)
         {
             Witness.Look();
@@ -232,7 +232,7 @@ internal sealed class SimulatedServer
 
         if (_follower is not null && isOrdered)
         {
-            _uncommitted.Add(new Change(client, frame, now, _core.Zxid));
+            _uncommitted.Add(new Change(client, frame, now, _stateMachine.Zxid));
         }
 
         FlushSoon();
@@ -255,11 +255,11 @@ internal sealed class SimulatedServer
     {
         if (_clients.Remove(client))
         {
-            _core?.Disconnected(client.AtLeader);
-            if (_core is not null && client.IsBehind)
+            _stateMachine?.Disconnected(client.AtLeader);
+            if (_stateMachine is not null && client.IsBehind)
             {
                 // Replicate the disconnect in order, after the client's earlier writes.
-                _uncommitted.Add(new Change(client, null, _machine.Clock.GetUtcNow(), _core.Zxid));
+                _uncommitted.Add(new Change(client, null, _machine.Clock.GetUtcNow(), _stateMachine.Zxid));
             }
         }
     }
@@ -286,7 +286,7 @@ internal sealed class SimulatedServer
         if (fate != WriteFate.Lost)
         {
             _clients.ForEach(client => client.IsMute = fate == WriteFate.Unanswered);
-            _core!.Flush();
+            _stateMachine!.Flush();
             _ending.Clear();
             _follower?.Add(_uncommitted);
             _uncommitted.Clear();
@@ -307,7 +307,7 @@ internal sealed class SimulatedServer
 
         if (_follower is null)
         {
-            _core!.Tick();
+            _stateMachine!.Tick();
             FlushSoon();
         }
         else
@@ -315,7 +315,7 @@ internal sealed class SimulatedServer
             TickForBoth();
         }
 
-        _machine.After(ServerCore.TickInterval, () => Tick(incarnation));
+        _machine.After(ServerStateMachine.TickInterval, () => Tick(incarnation));
     }
 
     /// <summary>Expires sessions and deletes empty containers through ordinary requests, so that the follower applies them too.</summary>

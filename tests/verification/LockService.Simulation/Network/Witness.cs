@@ -22,7 +22,7 @@ internal sealed class Witness
 
     /// <summary>The indexes in <c>_changes</c> of the writes whose data has been requested but not yet received.</summary>
     private readonly Queue<int> _asked = new();
-    private ServerCore? _core;
+    private ServerStateMachine? _stateMachine;
     private WitnessConnection? _connection;
 
     /// <summary>The transactions so far.</summary>
@@ -33,13 +33,13 @@ internal sealed class Witness
     internal long Zxid => _changes.Count == 0 ? 0 : _changes[^1].Zxid;
 
     /// <summary>Opens a session on a server that has just started, and sets the watch.</summary>
-    internal void Follow(ServerCore core, Outbox outbox)
+    internal void Follow(ServerStateMachine stateMachine, Outbox outbox)
     {
         var connection = new WitnessConnection(outbox, this);
-        (_core, _connection) = (core, connection);
+        (_stateMachine, _connection) = (stateMachine, connection);
         _asked.Clear();
-        Send(core, connection, new ConnectRequest(0, (int)TimeSpan.FromHours(1).TotalMilliseconds, 0, new byte[16]).WriteTo);
-        Send(core, connection, writer =>
+        Send(stateMachine, connection, new ConnectRequest(0, (int)TimeSpan.FromHours(1).TotalMilliseconds, 0, new byte[16]).WriteTo);
+        Send(stateMachine, connection, writer =>
         {
             int frame = writer.BeginFrame();
             writer.WriteInt(1);
@@ -54,7 +54,7 @@ internal sealed class Witness
     {
         foreach (string path in _connection!.TakeWritten())
         {
-            Send(_core!, _connection, writer =>
+            Send(_stateMachine!, _connection, writer =>
             {
                 int frame = writer.BeginFrame();
                 writer.WriteInt(ReadXid);
@@ -66,11 +66,11 @@ internal sealed class Witness
         }
     }
 
-    private static void Send(ServerCore core, WitnessConnection connection, Action<JuteWriter> write)
+    private static void Send(ServerStateMachine stateMachine, WitnessConnection connection, Action<JuteWriter> write)
     {
         using var writer = new JuteWriter();
         write(writer);
-        core.Handle(connection, writer.Written[sizeof(int)..]);
+        stateMachine.Handle(connection, writer.Written[sizeof(int)..]);
     }
 
     private void OnFrame(ReadOnlySpan<byte> frame)

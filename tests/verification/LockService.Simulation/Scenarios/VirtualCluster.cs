@@ -23,7 +23,7 @@ internal sealed class VirtualCluster
     private readonly SimulatedServer _server;
     private readonly Journal? _journal;
     private readonly List<SimulatedSession> _sessions = [];
-    private readonly List<Coordination> _started = [];
+    private readonly List<CoordinationInstance> _started = [];
     private readonly List<string> _bugs = [];
     private readonly List<VirtualNetwork> _networks = [];
 
@@ -107,10 +107,10 @@ internal sealed class VirtualCluster
     /// <summary>Starts an instance, which is disposed at the end of the test.</summary>
     /// <param name="change">Modifies the default settings.</param>
     /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
-    internal Coordination Start(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
+    internal CoordinationInstance Start(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
-        var instance = new Coordination(change?.Invoke(options) ?? options, Clock, NewLogs());
+        var instance = new CoordinationInstance(change?.Invoke(options) ?? options, Clock, NewLogs());
         _started.Add(instance);
         return instance;
     }
@@ -118,7 +118,7 @@ internal sealed class VirtualCluster
     /// <summary>Starts instances with a high latency to ZooKeeper.</summary>
     /// <param name="count">The number of instances.</param>
     /// <param name="latencyMs">The one-way latency, in milliseconds.</param>
-    internal Coordination[] StartDistant(int count, double latencyMs) =>
+    internal CoordinationInstance[] StartDistant(int count, double latencyMs) =>
         [
             .. Enumerable
                 .Range(0, count)
@@ -133,10 +133,13 @@ internal sealed class VirtualCluster
     /// <summary>Starts an instance that serves requests but runs no background sweeps. The test must dispose of it.</summary>
     /// <param name="change">Modifies the default settings.</param>
     /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
-    internal Coordination StartWithoutSweeps(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
+    internal CoordinationInstance StartWithoutSweeps(
+        Func<CoordinationOptions, CoordinationOptions>? change = null,
+        VirtualNetwork? network = null
+    )
     {
         CoordinationOptions options = Options(network);
-        return new Coordination(change?.Invoke(options) ?? options, Clock, NewLogs(), runsBackgroundTasks: false);
+        return new CoordinationInstance(change?.Invoke(options) ?? options, Clock, NewLogs(), runsBackgroundTasks: false);
     }
 
     internal async Task RunAsync(Func<VirtualCluster, Task> scenario)
@@ -147,7 +150,7 @@ internal sealed class VirtualCluster
             {
                 await scenario(this);
                 Assert.False(_networks.Exists(network => network.IsFaultWaiting), "A fault was set up, but no request has met it.");
-                foreach (Coordination instance in _started)
+                foreach (CoordinationInstance instance in _started)
                 {
                     await instance.DisposeAsync();
                 }

@@ -68,7 +68,7 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
         _isOver = true;
     }
 
-    private async Task<Response<bool>> FollowAsync(Coordination service, int connection, TimeSpan end, CancellationToken aborted)
+    private async Task<Response<bool>> FollowAsync(CoordinationInstance service, int connection, TimeSpan end, CancellationToken aborted)
     {
         using Subscription<TEvent> stream = await kind.Listen(service, _lastEventId, aborted);
         while (!_isOver && connection == _connection && (_isConcluding || _client.Now < end))
@@ -99,9 +99,9 @@ internal sealed class StreamWatcher<TEvent>(Cluster cluster, StreamKind<TEvent> 
 /// <param name="Read">Reads the resource without the stream.</param>
 internal sealed record StreamKind<TEvent>(
     string Name,
-    Func<Coordination, string?, CancellationToken, Task<Subscription<TEvent>>> Listen,
+    Func<CoordinationInstance, string?, CancellationToken, Task<Subscription<TEvent>>> Listen,
     Func<View, TEvent, bool> Apply,
-    Func<Coordination, CancellationToken, Task<View>> Read
+    Func<CoordinationInstance, CancellationToken, Task<View>> Read
 )
     where TEvent : CoordinationEvent;
 

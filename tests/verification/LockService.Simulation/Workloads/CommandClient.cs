@@ -28,7 +28,7 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     /// </returns>
     internal async Task<Response<T>> AskAsync<T>(
         bool isKeyed,
-        Func<Coordination, KeyedRequest?, CancellationToken, Task<Response<T>>> call,
+        Func<CoordinationInstance, KeyedRequest?, CancellationToken, Task<Response<T>>> call,
         TimeSpan wait = default,
         CancellationToken hangUp = default
     )
@@ -58,7 +58,7 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     }
 
     /// <summary>Retries a call until it succeeds. Use it only for calls that are safe to repeat, or after the faults have ended.</summary>
-    internal async Task<T> KnowAsync<T>(Func<Coordination, CancellationToken, Task<T>> call)
+    internal async Task<T> KnowAsync<T>(Func<CoordinationInstance, CancellationToken, Task<T>> call)
     {
         while (true)
         {

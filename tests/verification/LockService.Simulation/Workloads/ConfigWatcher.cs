@@ -92,7 +92,7 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
         }
     }
 
-    private async Task<IReadOnlyList<ConfigEvent>> ReadAsync(Coordination service, TimeSpan time, CancellationToken aborted)
+    private async Task<IReadOnlyList<ConfigEvent>> ReadAsync(CoordinationInstance service, TimeSpan time, CancellationToken aborted)
     {
         var events = new List<ConfigEvent>();
         TimeSpan end = client.Now + time;

@@ -122,7 +122,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
         }
     }
 
-    private Task<Response<T>> AskAsync<T>(Func<Coordination, CancellationToken, Task<T?>> call, TimeSpan wait = default)
+    private Task<Response<T>> AskAsync<T>(Func<CoordinationInstance, CancellationToken, Task<T?>> call, TimeSpan wait = default)
         where T : class =>
         cluster.Caller.AskAsync(
             _random.Next(cluster.Instances.Length),

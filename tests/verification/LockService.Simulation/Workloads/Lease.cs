@@ -22,13 +22,13 @@ internal abstract record Prize(string Name, bool Shared)
     /// <returns>
     /// The lease, null if the resource was unavailable, or <see cref="Ended"/> if the lease from an earlier attempt has already ended.
     /// </returns>
-    internal abstract Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted);
+    internal abstract Task<Lease?> AcquireAsync(CoordinationInstance service, AcquireOptions options, CancellationToken aborted);
 
     /// <returns>Null if the lease has ended.</returns>
-    internal abstract Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted);
+    internal abstract Task<Lease?> RenewAsync(CoordinationInstance service, string leaseId, TimeSpan? ttl, CancellationToken aborted);
 
     /// <returns>False if the lease had already ended.</returns>
-    internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId);
+    internal abstract Task<bool> ReleaseAsync(CoordinationInstance service, string leaseId);
 
     private protected static Lease Ended { get; } = new("", 0, default, default);
 
@@ -37,7 +37,7 @@ internal abstract record Prize(string Name, bool Shared)
 
 internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
 {
-    internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted) =>
+    internal override async Task<Lease?> AcquireAsync(CoordinationInstance service, AcquireOptions options, CancellationToken aborted) =>
         await service.Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted) switch
         {
             AcquireResult.Granted(var grant) => Of(grant),
@@ -54,7 +54,7 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
     /// <summary>Whether the holder renews by sending an acquire with its lease id.</summary>
     internal bool IsReacquired { get; init; }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted)
+    internal override async Task<Lease?> RenewAsync(CoordinationInstance service, string leaseId, TimeSpan? ttl, CancellationToken aborted)
     {
         if (!IsReacquired || ttl is null)
         {
@@ -71,12 +71,12 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
         return await service.Locks.AcquireAsync(Name, again, aborted) is AcquireResult.Granted(var back) ? Of(back) : null;
     }
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Locks.ReleaseAsync(Name, leaseId);
+    internal override Task<bool> ReleaseAsync(CoordinationInstance service, string leaseId) => service.Locks.ReleaseAsync(Name, leaseId);
 }
 
 internal sealed record Lead(string Name) : Prize(Name, false)
 {
-    internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
+    internal override async Task<Lease?> AcquireAsync(CoordinationInstance service, AcquireOptions options, CancellationToken aborted)
     {
         var asked = new CampaignOptions
         {
@@ -93,17 +93,21 @@ internal sealed record Lead(string Name) : Prize(Name, false)
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted) =>
-        await service.Elections.RenewAsync(Name, leaseId, ttl, aborted) is { } lead ? Of(lead) : null;
+    internal override async Task<Lease?> RenewAsync(
+        CoordinationInstance service,
+        string leaseId,
+        TimeSpan? ttl,
+        CancellationToken aborted
+    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, aborted) is { } lead ? Of(lead) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Elections.ResignAsync(Name, leaseId);
+    internal override Task<bool> ReleaseAsync(CoordinationInstance service, string leaseId) => service.Elections.ResignAsync(Name, leaseId);
 
     private static Lease Of(Leadership lead) => new(lead.LeaseId, lead.Term, lead.Ttl, lead.Waited);
 }
 
 internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
 {
-    internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
+    internal override async Task<Lease?> AcquireAsync(CoordinationInstance service, AcquireOptions options, CancellationToken aborted)
     {
         var asked = new PermitOptions
         {
@@ -123,10 +127,15 @@ internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, CancellationToken aborted) =>
-        await service.Semaphores.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
+    internal override async Task<Lease?> RenewAsync(
+        CoordinationInstance service,
+        string leaseId,
+        TimeSpan? ttl,
+        CancellationToken aborted
+    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, aborted) is { } grant ? Of(grant) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId) => service.Semaphores.ReleaseAsync(Name, leaseId);
+    internal override Task<bool> ReleaseAsync(CoordinationInstance service, string leaseId) =>
+        service.Semaphores.ReleaseAsync(Name, leaseId);
 
     private static Lease Of(PermitGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }

@@ -271,14 +271,14 @@ internal sealed class QueueWorkload : IWorkload
     private async Task<Response<bool>> ChangeAsync(
         LeasedMessage message,
         bool retries,
-        Func<Coordination, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> change
+        Func<CoordinationInstance, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> change
     ) =>
         await _commands.AskAsync(retries, async (service, _, aborted) =>
             new Response<bool>((await change(service, [message.LeaseId], aborted)).Count == 0 ? Response<bool>.Ok : Response<bool>.Ended)
         );
 
     /// <summary>Sends a command. With an idempotency key, it is retried at other instances until its outcome is known.</summary>
-    private async Task<Response<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
+    private async Task<Response<bool>> AskAsync(bool isKeyed, Func<CoordinationInstance, KeyedRequest?, CancellationToken, Task<bool>> call)
     {
         string? key = isKeyed ? NewKey() : null;
         int instance = _random.Next(_cluster.Instances.Length);

@@ -7,7 +7,7 @@ internal static class BackgroundMutants
 {
     internal static IReadOnlyList<(Mutant Mutant, string? Workload)> All { get; } =
     [
-        (ThrowsAfter("sweep-throws", "src/LockService.Store/Sweeping/Sweeps.cs", "await RunAsync(sweep, stop);"), null),
+        (ThrowsAfter("sweep-throws", "src/LockService.Store/Sweeping/SweepRunner.cs", "await RunAsync(sweep, stop);"), null),
         (
             ThrowsAfter("queue-watcher-throws", "src/LockService.Recipes/Queues/Dequeueing/QueueWatcher.cs", "inbox.Post(seen);"),
             "mixedQueues"

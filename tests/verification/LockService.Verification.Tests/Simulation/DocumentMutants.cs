@@ -16,7 +16,10 @@ internal static class DocumentMutants
                 Name = "increment-revives-expired-counter",
                 Guard = "A change treats an expired counter as missing, although its znode still exists.",
                 Checker = "expiring-counters",
-                Edits = [new("src/LockService.Recipes/Counters/CounterKind.cs", "== true ? null : content", "== true ? content : content")],
+                Edits =
+                [
+                    new("src/LockService.Recipes/Counters/CounterFormat.cs", "== true ? null : content", "== true ? content : content"),
+                ],
             },
             "expiringCounters"
         ),
@@ -87,7 +90,7 @@ internal static class DocumentMutants
                 Name = "long-poll-returns-stale-state",
                 Guard = "A long poll returns only a state that is newer than the state it started from.",
                 Checker = "configuration",
-                Edits = [new("src/LockService.Store/Documents/DocumentDirectory.cs", " && node.Stat.ModifiedZxid > after", "")],
+                Edits = [new("src/LockService.Store/Documents/DocumentRepository.cs", " && node.Stat.ModifiedZxid > after", "")],
             },
             "configuration"
         ),
@@ -144,7 +147,7 @@ internal static class DocumentMutants
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes.Preview/RateLimits/RateLimit.cs",
+                        "src/LockService.Recipes.Preview/RateLimits/StoredRateLimit.cs",
                         "Meters.Any(meter => meter.AdvanceTo(now).HasReservations) ? Refund(long.MaxValue, now) : null",
                         "null"
                     ),

@@ -20,7 +20,7 @@ internal static class RareMutants
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Leases/Expiry/LeaseExpiry.cs",
+                        "src/LockService.Recipes/Leases/Expiry/ResourceExpiryHandler.cs",
                         "LeaseEventType.Expired, node.Stat.Version)",
                         "LeaseEventType.Expired)"
                     ),
@@ -56,7 +56,7 @@ internal static class RareMutants
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Leases/Waiting/Rejection.cs",
+                        "src/LockService.Recipes/Leases/Waiting/RejectionBuilder.cs",
                         "bool isRecorded = nodes[0] is not null;",
                         "bool isRecorded = false;"
                     ),

@@ -247,7 +247,7 @@ internal sealed class MixedQueueWorkload : IWorkload
     }
 
     private static async Task<Response<IReadOnlyList<EnqueueResult>>> TransactAsync(
-        Coordination service,
+        CoordinationInstance service,
         QueueStep[] steps,
         KeyedRequest? key,
         CancellationToken aborted

@@ -9,9 +9,9 @@ internal static class Mutants
     private const string Store = "src/LockService.Store/";
     private const string Recipes = "src/LockService.Recipes/";
     private const string Preview = "src/LockService.Recipes.Preview/";
-    private const string LeaseNodes = Recipes + "Leases/Persistence/LeaseNodes.cs";
+    private const string LeaseWriteBuilder = Recipes + "Leases/Persistence/LeaseWriteBuilder.cs";
     private const string LeaseDocument = Recipes + "Leases/Model/LeaseDocument.cs";
-    private const string LeaseOperations = Recipes + "Queues/Deliveries/LeaseOperations.cs";
+    private const string DeliveryOperations = Recipes + "Queues/Deliveries/DeliveryOperations.cs";
 
     /// <summary>Mutants that remove a safeguard of locks.</summary>
     private static readonly Mutant[] s_locks =
@@ -24,7 +24,7 @@ internal static class Mutants
             Edits =
             [
                 new(
-                    Recipes + "Leases/Persistence/LeasePolicy.cs",
+                    Recipes + "Leases/Persistence/LeaseDocumentPolicy.cs",
                     "write.SetData(path, serialize(after), version)",
                     "write.Touch(path, serialize(after))"
                 ),
@@ -35,7 +35,7 @@ internal static class Mutants
             Name = "lock-without-aba-check",
             Guard = "A write requires a child from the state that it read, because a re-created znode repeats its versions (ABA).",
             Checker = "log",
-            Edits = [new(LeaseNodes, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
+            Edits = [new(LeaseWriteBuilder, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
         },
         new()
         {
@@ -66,7 +66,7 @@ internal static class Mutants
             Edits =
             [
                 new(
-                    Recipes + "Leases/Tracking/LeaseTable.cs",
+                    Recipes + "Leases/Tracking/LeaseExpiryTable.cs",
                     "> lease.Version) { RestartCountdown(lease, node.Stat.Version, ttl, content: null, node.Stat.ModifiedAt);",
                     "> lease.Version) { (lease.Version, lease.Ttl, lease.Content, lease.Left) = (node.Stat.Version, ttl, null, null);"
                 ),
@@ -80,9 +80,9 @@ internal static class Mutants
             Edits =
             [
                 new(
-                    LeaseNodes,
-                    "caller.Grant(new HeldLease(grant.Lease, written.Zxid),",
-                    "caller.Grant(new HeldLease(grant.Lease, written.Zxid - 1),"
+                    LeaseWriteBuilder,
+                    "mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid),",
+                    "mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid - 1),"
                 ),
             ],
         },
@@ -95,8 +95,8 @@ internal static class Mutants
             [
                 new(
                     Recipes + "Leases/Waiting/Acquisition.cs",
-                    "cleanups.Run(CleanUpAsync, onAbandoned: () => localWaiters.Remove(_waiter));",
-                    "localWaiters.Remove(_waiter); _ = new Func<Task>(CleanUpAsync);"
+                    "cleanups.Run(CleanUpAsync, onAbandoned: () => mailboxes.Remove(_mailbox));",
+                    "mailboxes.Remove(_mailbox); _ = new Func<Task>(CleanUpAsync);"
                 ),
             ],
         },
@@ -106,7 +106,7 @@ internal static class Mutants
             Guard = "A lease is granted to another instance's waiter only if that instance is still alive.",
             Checker = "log",
             Nemeses = [(InstanceNemeses.Kill, 1)],
-            Edits = [new(LeaseNodes, """write.Check($"{InstanceLiveness.PathOf(options.Root)}/{grant.Session}", -1);""", "")],
+            Edits = [new(LeaseWriteBuilder, """write.Check($"{InstanceLiveness.PathOf(options.Root)}/{grant.Session}", -1);""", "")],
         },
         new()
         {
@@ -224,8 +224,8 @@ internal static class Mutants
             Checker = "queue",
             Edits =
             [
-                new(LeaseOperations, " known && record.Secret == id.Secret)", " known)"),
-                new(LeaseOperations, " delivery && delivery.Record.Secret == id.Secret)", " delivery)"),
+                new(DeliveryOperations, " known && record.Secret == id.Secret)", " known)"),
+                new(DeliveryOperations, " delivery && delivery.Record.Secret == id.Secret)", " delivery)"),
             ],
         },
         new()

@@ -1,0 +1,38 @@
+using LockService.Api.Connections;
+
+namespace LockService.Api.Limits;
+
+/// <summary>
+/// Marks an endpoint that only renews or releases existing leases. Such requests bypass the connection limits and load shedding, because
+/// rejecting a renewal would cost the client its lease.
+/// </summary>
+internal sealed record HolderPriorityMetadata;
+
+/// <summary>Adds <see cref="HolderPriorityMetadata"/> to an endpoint.</summary>
+internal static class HolderPriorityExtensions
+{
+    internal static RouteHandlerBuilder WithHolderPriority(this RouteHandlerBuilder endpoint) =>
+        endpoint.WithMetadata(new HolderPriorityMetadata()).AddEndpointFilter(ProtectConnectionAsync);
+
+    /// <summary>
+    /// Keeps a flood of new connections from evicting the request's connection. A filter runs after the body has arrived and before the
+    /// response is sent, so a slow client cannot prolong the protection.
+    /// </summary>
+    private static async ValueTask<object?> ProtectConnectionAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        ClientConnection? connection = call.HttpContext.Features.Get<ClientConnection>();
+        if (connection is null || !connection.TryProtect())
+        {
+            return await next(call);
+        }
+
+        try
+        {
+            return await next(call);
+        }
+        finally
+        {
+            connection.Unprotect();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using LockService.Api.Access;
+using LockService.Api.Connections;
+using LockService.Api.Limits.Limiters;
+using LockService.Api.Problems;
+using LockService.Recipes;
+using LockService.Store.Requests;
+
+namespace LockService.Api.Limits;
+
+/// <summary>
+/// Bounds the new work in flight, and rejects the rest with <c>429 overloaded</c>. Without a bound, renewals would queue behind thousands
+/// of acquires in the thread pool and the commit pipelines, and holders would lose their leases.
+/// </summary>
+/// <remarks>
+/// <para>
+/// This is an endpoint filter rather than middleware, so a request takes its slot after its body has arrived, and returns the slot before
+/// its response or event stream is sent. A slow client therefore holds no slot. Neither does a waiter (<see cref="LoadSheddingSlot"/>).
+/// </para>
+/// <para>
+/// A request queues briefly before it is rejected. That absorbs bursts, and it slows down retries: a queued request costs no CPU time,
+/// whereas thousands of rejections per second would take most of it.
+/// </para>
+/// </remarks>
+/// <param name="coordination">The instance.</param>
+/// <param name="queueTime">How long a request may wait for a slot.</param>
+internal sealed class LoadSheddingFilter(CoordinationInstance coordination, TimeSpan queueTime) : IDisposable
+{
+    /// <summary>
+    /// Enough to fill the batches of an instance with spare CPU, and so few that an instance with a quarter of a CPU completes them in
+    /// under a second. A limit on concurrency, unlike one on the rate, suits both.
+    /// </summary>
+    internal const int Slots = 256;
+
+    /// <summary>The other slots stay available while one client's requests are all stuck at a contended resource.</summary>
+    private const int SlotsOfOneCaller = 192;
+
+    internal FairLimiter Limiter { get; } = new(Slots, SlotsOfOneCaller);
+
+    internal async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        using var slot = new FairLimiterSlot(Limiter, CallerAddress.NameOf(call.HttpContext));
+        if (await slot.TakeAsync(queueTime, call.HttpContext.RequestAborted))
+        {
+            LoadSheddingSlot.Current = slot;
+            if (CredentialLifetimeMiddleware.FindRejection(call.HttpContext) is { } rejection)
+            {
+                return rejection;
+            }
+
+            return await next(call);
+        }
+
+        // The slots also run out when ZooKeeper is unreachable. Clients stay with an overloaded instance, so they must get a 503 then.
+        ProblemKind kind = coordination.Status switch
+        {
+            { Draining: true } => ProblemKind.Draining,
+            { Connected: false } => ProblemKind.StoreUnavailable,
+            _ => ProblemKind.Overloaded,
+        };
+        return new ProblemResult(kind, kind.Example);
+    }
+
+    public void Dispose() => Limiter.Dispose();
+}

@@ -1,0 +1,103 @@
+using System.Reflection;
+using System.Security.Cryptography;
+using LockService.Api.Access;
+using LockService.Api.Problems;
+using LockService.Contracts;
+using LockService.Contracts.Locks;
+using LockService.Recipes.Leases;
+using LockService.Store.Requests;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Requests;
+
+/// <summary>
+/// Binds and validates a request that has a resource name in its path and a JSON body. Invalid requests never reach the handler.
+/// </summary>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Body">The body, with defaults for omitted fields.</param>
+/// <param name="Key">The request's idempotency key, or null if it has none.</param>
+internal readonly record struct ResourceRequest<T>(string Name, T Body, KeyedRequest? Key) : IEndpointParameterMetadataProvider
+    where T : class, new()
+{
+    public static async ValueTask<ResourceRequest<T>> BindAsync(HttpContext context)
+    {
+        var errors = new RequestErrors();
+        string name = NameInPath.Read(context, errors);
+        (T body, KeyedRequest? key) = await JsonBodyBinder.ReadAsync<T>(context, errors, new RequestedResources());
+        return new(name, body, key);
+    }
+
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => JsonBodyBinder.Describe<T>(builder);
+}
+
+/// <summary>
+/// Binds and validates a request that has a JSON body and no resource name in its path. Invalid requests never reach the handler.
+/// </summary>
+/// <param name="Body">The body, with defaults for omitted fields.</param>
+/// <param name="Key">The request's idempotency key, or null if it has none.</param>
+internal readonly record struct BodyOnlyRequest<T>(T Body, KeyedRequest? Key) : IEndpointParameterMetadataProvider
+    where T : class, new()
+{
+    public static async ValueTask<BodyOnlyRequest<T>> BindAsync(HttpContext context)
+    {
+        // The path names no resource, so the audit log takes the names from the body.
+        var resources = new RequestedResources();
+        context.Features.Set(resources);
+        (T body, KeyedRequest? key) = await JsonBodyBinder.ReadAsync<T>(context, new RequestErrors(), resources);
+        return new(body, key);
+    }
+
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => JsonBodyBinder.Describe<T>(builder);
+}
+
+/// <summary>Reads the body and the idempotency key for both kinds of request.</summary>
+internal static class JsonBodyBinder
+{
+    /// <exception cref="ProblemException">
+    /// The body is invalid, <paramref name="errors"/> already had an error, or the client lacks a permission on a resource that the body
+    /// names.
+    /// </exception>
+    internal static async ValueTask<(T Body, KeyedRequest? Key)> ReadAsync<T>(
+        HttpContext context,
+        RequestErrors errors,
+        RequestedResources resources
+    )
+        where T : class, new()
+    {
+        using IncrementalHash? digest = context.Request.Headers.ContainsKey(IdempotencyKey.Header)
+            ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
+            : null;
+        T body = await JsonBodyReader<T>.ReadAsync(context.Request, digest, errors, resources, context.RequestAborted);
+        errors.ThrowIfAny();
+        if (body is IOwnedRequest { Owner: { } owner })
+        {
+            context.Features.Set(new OwnerNameFeature(owner));
+        }
+
+        RequestAuthorizer.Require(context, resources);
+
+        // A storage service verifies the ids that its own clients present, so for verify another resource's lease is just "not valid".
+        if (body is not VerifyRequest { LeaseId: { } verified } || LeasedResource.Of(verified) is null)
+        {
+            LeaseIdValidator.ThrowIfInvalid(context, resources.Leases);
+        }
+
+        if (body is IWaitingRequest waiting && PreferHeader.MaxWaitSeconds(context.Request) is { } seconds)
+        {
+            waiting.WaitMs = Math.Min(waiting.WaitMs, seconds * 1000L);
+        }
+
+        return (body, digest is null ? null : IdempotencyKey.Read(context, digest));
+    }
+
+    internal static void Describe<T>(EndpointBuilder builder)
+        where T : class, new() => builder.Metadata.Add(new JsonBodyMetadata(typeof(T), JsonBodyReader<T>.IsOptional));
+}
+
+/// <summary>
+/// Declares an endpoint's body type for the OpenAPI document. The framework's own metadata would also make routing reject requests by
+/// Content-Type, including those with an empty body, which <c>curl -d ''</c> sends as a form.
+/// </summary>
+/// <param name="Body">The body's type.</param>
+/// <param name="IsOptional">Returns whether the body may be omitted. It is a function so that the check does not run at start-up.</param>
+internal sealed record JsonBodyMetadata(Type Body, Func<bool> IsOptional);

@@ -1,0 +1,114 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Store;
+using LockService.Store.Commit;
+using LockService.Store.Feeds;
+
+namespace LockService.Recipes.Locks;
+
+/// <summary>
+/// Renews or releases many leases of any kind in one call, for example all leases of a process. Each lease is treated as in a
+/// separate request.
+/// </summary>
+/// <remarks>
+/// All leases are read in one batch. Those that have ended are reported as lost, and each of the others is written with its own version
+/// check. So the call is not atomic: after a timeout or a crash, some leases may be done while the call as a whole fails. A retry is safe.
+/// It renews live leases again, and reports leases that were already released as lost.
+/// </remarks>
+internal sealed class BulkLeaseRecipe(
+    Renewer renewer,
+    Func<LeaseKind, ILeaseTerminator> terminatorOf,
+    CommitPipelines pipelines,
+    CoordinationOptions options,
+    LeaseBatches batches,
+    FeedRegistry<RevokedLease> revoked
+)
+{
+    /// <summary>The maximum number of leases in one call.</summary>
+    public const int MaxLeases = 1_000;
+
+    /// <summary>
+    /// Subscribes to the revocations of all leases, so that a client needs only one stream for everything it holds. Dispose the
+    /// subscription to stop.
+    /// </summary>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with a resync event, which has no
+    /// fencing token.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<RevokedLease>> ListenToRevokedAsync(string? lastEventId, CancellationToken cancellationToken)
+    {
+        FeedRegistry<RevokedLease>.Listener listener = await revoked.ListenAsync(
+            RevocationNotice.FolderOf(options.Root),
+            () => new RevokedLeaseFeed(options.Root),
+            cancellationToken
+        );
+        return new(listener, _ => Task.FromResult<RevokedLease?>(new RevokedLease(FencingToken: null)), lastEventId);
+    }
+
+    /// <summary>Renews each lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
+    /// <param name="ttl">A longer TTL for all of them, 500 ms to 24 h; null or a shorter time keeps a lease's current TTL.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was renewed.</exception>
+    /// <exception cref="OutcomeUnknownException">Some of the leases may have been renewed.</exception>
+    public async Task<RenewedLeases> RenewAsync(IReadOnlyList<string> leaseIds, TimeSpan? ttl, CancellationToken cancellationToken)
+    {
+        AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
+        string[] asked = Distinct(leaseIds);
+        Deadline deadline = pipelines.NewDeadline();
+        LeaseGrant?[] grants = await batches.ServeAsync(
+            asked,
+            versioned => renewer.RenewSeenAsync(versioned, new RenewTerms(ttl), deadline, cancellationToken),
+            deadline
+        );
+        return new RenewedLeases([.. grants.OfType<LeaseGrant>()], LostOf(asked, grants));
+    }
+
+    /// <summary>Releases leases and grants the next waiters. Cannot be cancelled.</summary>
+    /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was released.</exception>
+    /// <exception cref="OutcomeUnknownException">Some of the leases may have been released.</exception>
+    public async Task<ReleasedLeases> ReleaseAsync(IReadOnlyList<string> leaseIds)
+    {
+        string[] asked = Distinct(leaseIds);
+        Deadline deadline = pipelines.NewDeadline();
+        LeaseId?[] ended = await batches.ServeAsync(asked, EndAsync, deadline);
+        string[] lost = LostOf(asked, ended);
+        return new ReleasedLeases(asked.Length - lost.Length, lost);
+
+        async Task<LeaseId?> EndAsync(VersionedLease versioned)
+        {
+            bool hasEnded = await terminatorOf(versioned.Id.Resource.Kind)
+                .EndAsync(versioned.Id, new HolderRemoval(versioned.Id.Node), deadline);
+            return hasEnded ? versioned.Id : null;
+        }
+    }
+
+    private static string[] Distinct(IReadOnlyList<string> leaseIds)
+    {
+        ArgumentNullException.ThrowIfNull(leaseIds);
+        ArgumentOutOfRangeException.ThrowIfZero(leaseIds.Count);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(leaseIds.Count, MaxLeases);
+        return [.. leaseIds.Distinct()];
+    }
+
+    private static string[] LostOf<T>(string[] asked, T?[] served)
+        where T : class => [.. asked.Where((_, i) => served[i] is null)];
+}
+
+/// <summary>The result of a batch renewal.</summary>
+/// <param name="Renewed">The renewed leases, in the order of the request.</param>
+/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
+public sealed record RenewedLeases(IReadOnlyList<LeaseGrant> Renewed, IReadOnlyList<string> Lost);
+
+/// <summary>The result of a batch release.</summary>
+/// <param name="Released">The number of leases that were released.</param>
+/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
+public sealed record ReleasedLeases(int Released, IReadOnlyList<string> Lost);

@@ -1,0 +1,157 @@
+using LockService.Recipes.Queues.Cleanup;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Store;
+using LockService.Store.Batching;
+using LockService.Store.Commit;
+using LockService.Store.Documents;
+using LockService.Store.Idempotency;
+
+namespace LockService.Recipes.Queues.Administration;
+
+/// <summary>Changes a queue as a whole: configures, pauses, resumes or deletes it.</summary>
+internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter writer, BacklogRemoval removal, QueueStore store)
+{
+    /// <summary>Replaces the settings, and creates the queue if it does not exist.</summary>
+    /// <returns>False if the condition did not hold.</returns>
+    internal Task<bool> SetAsync(
+        QueueTailCache tailCache,
+        Func<ExclusiveAccess> pauseEnqueues,
+        QueueSettings settings,
+        StateCondition condition,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(tailCache.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<bool>> PlanAsync()
+        {
+            VersionedTail? before = await tailCache.ReadAndCacheAsync(deadline);
+            if (!condition.HoldsFor(before is not null, before?.Record.Settings.Version))
+            {
+                return new(false);
+            }
+
+            QueueTree tree = before?.Tree ?? QueueTree.New(store.Root, tailCache.Name);
+            var after = VersionedTail.AfterWrite(tree, before, (before?.Record ?? new TailRecord()) with { Settings = settings });
+            return new(
+                true,
+                write =>
+                {
+                    writer.AddTail(write, before, after);
+                    record?.AddTo(write, QueueOutcomeSerializer.Of([]));
+                },
+                _ => tailCache.Update(after)
+            );
+        }
+    }
+
+    /// <summary>Pauses or resumes deliveries.</summary>
+    /// <remarks>
+    /// Another instance may not have seen the pause yet. It still cannot deliver a message: this write increments the version of
+    /// <see cref="QueueTree.PauseVersion"/>, and every write that leases messages checks that version.
+    /// </remarks>
+    /// <returns>False if the queue does not exist.</returns>
+    internal Task<bool> PauseAsync(
+        QueueTailCache tailCache,
+        Func<ExclusiveAccess> pauseEnqueues,
+        bool pauses,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(tailCache.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<bool>> PlanAsync()
+        {
+            if (await tailCache.ReadAndCacheAsync(deadline) is not { } before)
+            {
+                return new(false);
+            }
+
+            bool isChanged = before.Record.IsPaused != pauses;
+            TailRecord after = isChanged ? before.Record with { PauseVersion = before.Record.PauseVersion + 1 } : before.Record;
+            return new(
+                true,
+                write =>
+                {
+                    // Exempt from the quotas, because an operator must be able to pause and resume even when the store is full.
+                    using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Exempt);
+                    write.SetData(before.Tree.Tail, after.ToBytes(), before.Version);
+                    if (isChanged)
+                    {
+                        write.SetData(before.Tree.PauseVersion, default, before.Record.PauseVersion);
+                    }
+
+                    record?.AddTo(write, QueueOutcomeSerializer.Of([]));
+                },
+                _ => tailCache.Update(VersionedTail.AfterWrite(before.Tree, before, after))
+            );
+        }
+    }
+
+    /// <summary>Deletes the queue's pointer and tail, which ends its incarnation. Its messages are deleted in the background.</summary>
+    internal Task<RemoveResult> RemoveAsync(
+        QueueTailCache tailCache,
+        Func<ExclusiveAccess> pauseEnqueues,
+        StateCondition condition,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(tailCache.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<RemoveResult>> PlanAsync()
+        {
+            if (await FindToRemoveAsync(tailCache, condition, deadline) is not { } tail)
+            {
+                return new(RemoveResult.NotFound);
+            }
+
+            if (!condition.HoldsFor(exists: true, tail.Record.Settings.Version))
+            {
+                return new(RemoveResult.ConditionFailed);
+            }
+
+            return new(
+                RemoveResult.Removed,
+                write =>
+                {
+                    // The pointer needs no version check. If the queue has been deleted and re-created, the new queue's tail has a
+                    // different path, so deleting the old tail fails the whole write. For a conditional removal, the tail's version check
+                    // proves that the settings are unchanged.
+                    write.Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version);
+                    write.Delete(tail.Tree.Pointer, -1);
+                    write.Touch(tail.Tree.PauseVersion);
+                    record?.AddTo(write, QueueOutcomeSerializer.Of([]));
+                },
+                written =>
+                {
+                    tailCache.Invalidate(tail);
+                    removal.RunInBackground(tail.Tree);
+                }
+            );
+        }
+    }
+
+    /// <summary>
+    /// Reads the tail of the queue to remove; null if there is no such queue. An unconditional removal does not need the tail's data, so it
+    /// gets an empty record instead of an error if that data cannot be parsed.
+    /// </summary>
+    private async Task<VersionedTail?> FindToRemoveAsync(QueueTailCache tailCache, StateCondition condition, Deadline deadline)
+    {
+        try
+        {
+            return await tailCache.ReadAndCacheAsync(deadline);
+        }
+        catch (UnreadableDataException) when (condition.IsNone)
+        {
+            var found = await store.ReadAsync((client, token) => store.FindAsync(client, tailCache.Name, latest: true, token), deadline);
+            return found is var (tree, tail) ? new VersionedTail(tree, tail.Stat.Version, new TailRecord()) : null;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Transitions;
+using LockService.Store.Commit;
+using LockService.Store.Instances;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Deliveries;
+
+/// <summary>Writes the state transitions of messages, starts the timers that their new states need, and expires leases.</summary>
+/// <remarks>
+/// Each kind of timer starts only the kinds after it: the end of a lease may start a delay, the end of a delay leaves a message that only
+/// has a TTL, and the end of a TTL deletes the message. So <see cref="DelayTimers"/> and <see cref="TtlTimers"/> are below this class, and
+/// use the <see cref="TransitionWriter"/> directly. All other code writes transitions through this class. Thread-safe.
+/// </remarks>
+internal sealed class DeliveryLifecycle(
+    TransitionWriter writer,
+    QueueWriter queueWriter,
+    DeliveryExpiryTracker expiryTracker,
+    DelayTimers delays,
+    TtlTimers ttls,
+    QueueStore store,
+    SharedClock sharedClock
+) : IExpiryHandler
+{
+    ExpiryCategory IExpiryHandler.Category => ExpiryCategory.Message;
+
+    public TimeSpan? ReadTtl(NodeData node) =>
+        DeliveryRecord.Parse(node.Data) is { State: DeliveryState.Leased } record ? TimeSpan.FromMilliseconds(record.LeaseMs) : null;
+
+    /// <summary>Called when a message's lease has expired.</summary>
+    public async Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
+    {
+        var found = await store.FindDeliveryAsync(client, path, node.Stat.Version, DeliveryState.Leased, cancellationToken);
+        if (found is not (VersionedTail tail, VersionedDelivery leased))
+        {
+            return;
+        }
+
+        // An expiry does not wait for the shared clock. This instance times the backoff itself, and the due time serves only an instance that
+        // takes over the timer.
+        DeliveryRecord ended = leased.Record.Ended(
+            tail.Record.Settings,
+            DeliveryEnd.Expired,
+            reason: null,
+            delay: null,
+            sharedClock.Latest
+        );
+        await TryCommitAsync(tail.Tree, [new DeliveryTransition(leased, ended).OrRemovalIfExpired(sharedClock.Now)], cancellationToken);
+    }
+
+    /// <summary>Starts tracking the expiry of a lease that was granted or read.</summary>
+    internal void Observe(string path, int version, DeliveryRecord record) => expiryTracker.Track(path, version, record);
+
+    /// <inheritdoc cref="TransitionWriter.TryCommitAsync"/>
+    internal async Task<bool> TryCommitAsync(
+        QueueTree tree,
+        IReadOnlyList<DeliveryTransition> transitions,
+        CancellationToken cancellationToken,
+        Action<AtomicWrite>? addParts = null
+    )
+    {
+        (CommitResult result, _) = await CommitAsync(tree, transitions, addParts, null, cancellationToken);
+        return result.Committed;
+    }
+
+    /// <summary>
+    /// Commits transitions atomically, together with the operations from <paramref name="addParts"/>. <paramref name="onLateCommit"/> is
+    /// called if the write commits after this call has failed. For <paramref name="pauseVersion"/>, see <see cref="QueueTree.NewWrite"/>.
+    /// </summary>
+    /// <returns>The result, and the write that it refers to.</returns>
+    internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
+        QueueTree tree,
+        IReadOnlyList<DeliveryTransition> transitions,
+        Action<AtomicWrite>? addParts,
+        Action<CommitResult>? onLateCommit,
+        CancellationToken cancellationToken,
+        int? pauseVersion = null
+    )
+    {
+        (CommitResult result, AtomicWrite sent) = await queueWriter.CommitAsync(Build, store.NewDeadline(), cancellationToken);
+        if (result.Committed)
+        {
+            OnCommitted(tree, transitions, result);
+        }
+
+        return (result, sent);
+
+        AtomicWrite Build()
+        {
+            AtomicWrite write = writer.AddTo(tree.NewWrite(OnLateCommit, pauseVersion), tree, transitions);
+            addParts?.Invoke(write);
+            return write;
+        }
+
+        void OnLateCommit(CommitResult late)
+        {
+            OnCommitted(tree, transitions, late);
+            onLateCommit?.Invoke(late);
+        }
+    }
+
+    /// <summary>Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted.</summary>
+    internal QueuePlan<T> Plan<T>(
+        T result,
+        QueueTree tree,
+        IReadOnlyList<DeliveryTransition> transitions,
+        Action<AtomicWrite>? addRecord = null
+    ) =>
+        new(
+            result,
+            write =>
+            {
+                write.Check(tree.Tail, -1);
+                AddTo(write, tree, transitions);
+                addRecord?.Invoke(write);
+            },
+            written => OnCommitted(tree, transitions, written)
+        );
+
+    /// <inheritdoc cref="TransitionWriter.AddTo"/>
+    internal void AddTo(AtomicWrite write, QueueTree tree, IReadOnlyList<DeliveryTransition> transitions) =>
+        writer.AddTo(write, tree, transitions);
+
+    /// <summary>After a commit, updates the lease, delay and TTL timers and reports the messages that became ready.</summary>
+    internal void OnCommitted(QueueTree tree, IReadOnlyList<DeliveryTransition> transitions, CommitResult written)
+    {
+        writer.OnCommitted(tree, transitions, written);
+        foreach (DeliveryTransition transition in transitions)
+        {
+            string path = tree.Delivery(transition.Name);
+            if (transition.To is { State: DeliveryState.Leased } leased)
+            {
+                Observe(path, transition.After.Version, leased);
+                continue;
+            }
+
+            if (transition.To is not null)
+            {
+                ttls.Track(tree, transition.Name);
+            }
+
+            if (transition.To is { State: DeliveryState.Delayed } delayed)
+            {
+                delays.Add(path, transition.After.Version, TimeSpan.FromMilliseconds(delayed.LeaseMs));
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Transitions;
+using LockService.Store;
+using LockService.Store.Instances;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Deliveries;
+
+/// <summary>A consumer's operations on its leased messages: ack, nack and extend.</summary>
+/// <remarks>
+/// A request may name several leases. Those that are still held are changed in one write, and the others are reported as lost. The first
+/// attempt trusts the delivery records that this instance has cached, because the write checks their versions. A lease is never reported as
+/// lost on the basis of the cache; its znode is read first.
+/// </remarks>
+internal sealed class DeliveryOperations(
+    QueueTransactions transactions,
+    DeliveryLifecycle deliveries,
+    QueueWriter writer,
+    QueueStore store,
+    LeaseExpiryTable expiryTable,
+    SharedClock sharedClock
+)
+{
+    /// <summary>
+    /// Replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message if that
+    /// result is null.
+    /// </summary>
+    /// <returns>The leases that had already ended, in the order given.</returns>
+    internal Task<IReadOnlyList<string>> ChangeAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
+        bool isExtension,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        DeliveryId[] wanted = Parse(leaseIds);
+        return transactions.ChangeMessagesAsync(
+            tailCache.Pointer,
+            isFirstAttempt => PlanAsync(useCache: isFirstAttempt),
+            deadline,
+            cancellationToken
+        );
+
+        async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync(bool useCache)
+        {
+            if (await FindAsync(tailCache, wanted, useCache, deadline) is not { } tail)
+            {
+                return new(leaseIds);
+            }
+
+            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
+            if (isExtension && held.Keys.Any(id => id.Message.ExpiresAt != 0))
+            {
+                // The lease of a message whose TTL has expired must not be extended. Wait for the shared clock first: until it is
+                // synchronized it reads 0, and no message would seem expired.
+                await sharedClock.EnsureSynchronizedAsync(cancellationToken);
+                held = held.Where(lease => !lease.Key.Message.HasExpired(sharedClock.Now)).ToDictionary();
+            }
+
+            IReadOnlyList<string> lost = [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !held.ContainsKey(id))];
+            if (held.Count == 0)
+            {
+                return new(lost);
+            }
+
+            long now = sharedClock.Now;
+            DeliveryTransition[] transitions =
+            [
+                .. held.Values.Select(delivery =>
+                    new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
+                ),
+            ];
+            return deliveries.Plan(lost, tail.Tree, transitions);
+        }
+    }
+
+    /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
+    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
+        new(tailCache, writer, deliveries, async deadline =>
+        {
+            DeliveryId[] wanted = Parse(leaseIds);
+            VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
+            if (tail is null)
+            {
+                return null;
+            }
+
+            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
+            return (tail.Tree, held);
+        });
+
+    /// <summary>
+    /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
+    /// would be redelivered while its consumer counts on the longer time.
+    /// </summary>
+    /// <returns>The leases that have ended, in the order given.</returns>
+    internal Task<IReadOnlyList<string>> ExtendAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan atLeast,
+        Deadline deadline,
+        CancellationToken cancellationToken = default
+    ) =>
+        ChangeAsync(
+            tailCache,
+            leaseIds,
+            (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
+            isExtension: true,
+            deadline,
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Replays a dequeue for a retry with the same idempotency key, returning the same messages with the same lease ids. The leases are
+    /// restarted first, and those that have ended are left out.
+    /// </summary>
+    internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan lease,
+        Deadline deadline
+    )
+    {
+        IReadOnlyList<string> lost = await ExtendAsync(tailCache, leaseIds, lease, deadline);
+        DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
+        if (held.Length == 0 || tailCache.Tail is not { } tail)
+        {
+            return [];
+        }
+
+        var batch = new ReadBatch();
+        foreach (DeliveryId id in held)
+        {
+            batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message));
+        }
+
+        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline);
+        var messages = new List<LeasedMessage>();
+        for (int i = 0; i < held.Length; i++)
+        {
+            if (read.Data(2 * i) is { } message && VersionedDelivery.From(held[i].Message, read.Data((2 * i) + 1)) is { } delivery)
+            {
+                messages.Add(LeasedMessage.Of(held[i], MessageContent.Of(held[i].Message, message), delivery.Record.DeliveryCount, lease));
+            }
+        }
+
+        return messages;
+    }
+
+    private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>
+        [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
+
+    /// <summary>
+    /// Finds the leases that are still valid. With <c>useCache</c>, a lease whose expiry this instance is tracking is taken from memory
+    /// instead of being read. If that copy is stale, the write fails its version check.
+    /// </summary>
+    private async Task<IReadOnlyDictionary<DeliveryId, VersionedDelivery>> FindHeldAsync(
+        QueueTree tree,
+        IReadOnlyList<DeliveryId> wanted,
+        bool useCache,
+        Deadline deadline
+    )
+    {
+        var held = new Dictionary<DeliveryId, VersionedDelivery>();
+        var unknown = new List<DeliveryId>();
+        foreach (DeliveryId id in wanted.Where(id => id.Incarnation == tree.Incarnation))
+        {
+            if (
+                useCache
+                && expiryTable.Known(tree.Delivery(id.Message)) is { Content: DeliveryRecord record } known
+                && record.Secret == id.Secret
+            )
+            {
+                held.Add(id, new VersionedDelivery(id.Message, known.Version, record));
+            }
+            else
+            {
+                unknown.Add(id);
+            }
+        }
+
+        if (unknown.Count > 0)
+        {
+            NodeData?[] found = await store.GetDataAsync([.. unknown.Select(id => tree.Delivery(id.Message))], latest: true, deadline);
+            foreach ((DeliveryId id, NodeData? node) in unknown.Zip(found))
+            {
+                if (
+                    VersionedDelivery.From(id.Message, node) is { Record.State: DeliveryState.Leased } delivery
+                    && delivery.Record.Secret == id.Secret
+                )
+                {
+                    held.Add(id, delivery);
+                }
+            }
+        }
+
+        return held;
+    }
+
+    /// <summary>
+    /// Finds the queue's tail. With <c>useCache</c>, the cached tail is used if it belongs to the same incarnation of the queue as all of
+    /// the leases. If that queue has since been deleted, all of them are lost, and a write fails because it checks that the tail exists.
+    /// </summary>
+    private static async Task<VersionedTail?> FindAsync(QueueTailCache tailCache, DeliveryId[] wanted, bool useCache, Deadline deadline)
+    {
+        if (wanted.Length == 0)
+        {
+            return null;
+        }
+
+        if (useCache && tailCache.Tail is { } known && Array.TrueForAll(wanted, id => id.Incarnation == known.Tree.Incarnation))
+        {
+            return known;
+        }
+
+        return await tailCache.ReadAndCacheAsync(deadline);
+    }
+}

@@ -1,0 +1,190 @@
+using System.Globalization;
+using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Queues.Listing;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Transitions;
+using LockService.Store;
+using LockService.Store.Feeds;
+using LockService.Store.Idempotency;
+using LockService.Store.Requests;
+
+namespace LockService.Recipes.Queues;
+
+/// <summary>
+/// An operator's access to messages: listing, changing, deleting and redriving. It never leases a message, and changes a leased message
+/// only when forced.
+/// </summary>
+internal sealed class MessageAdminRecipe(
+    LocalQueues queues,
+    QueueListing queueListing,
+    MessageListing listing,
+    MessageEditor editor,
+    BulkMessageEditor bulkEditor,
+    FeedRegistry<QueueEvent> feeds,
+    IdempotentRequests idempotency
+)
+{
+    /// <summary>Lists messages by priority and age.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="state">The state of the messages to list.</param>
+    /// <param name="after">The id of the message after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size. The page ends early if the bodies exceed 4 MiB.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>Null if the queue does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public Task<Page<ListedMessage>?> ListAsync(
+        string name,
+        MessageState state,
+        string after,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ResourceName.ThrowIfInvalid(name);
+        return listing.ReadAsync(name, state, after, limit, cancellationToken);
+    }
+
+    /// <summary>Reads one message. The result reflects every change that was acknowledged before the call.</summary>
+    /// <returns>Null if the message or the queue does not exist.</returns>
+    /// <inheritdoc cref="ListAsync" path="/exception"/>
+    public Task<ListedMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return listing.FindAsync(name, messageId, cancellationToken);
+    }
+
+    /// <summary>Changes a message's delay or priority. A dead letter that is given a delay becomes deliverable again.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="messageId">The message.</param>
+    /// <param name="delay">The new delay, counted from now; zero to make the message ready, null to keep the current delay.</param>
+    /// <param name="priority">
+    /// The new priority, 0 to 9; null to keep it. With a new priority the message gets a new id and goes to the back of that priority.
+    /// </param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The outcome and the message's id, which changes with its priority.</returns>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
+    public Task<(MessageChangeResult Change, string MessageId)> ChangeAsync(
+        string name,
+        string messageId,
+        TimeSpan? delay,
+        int? priority,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(priority ?? 0, MessageName.Priorities);
+        LocalQueue queue = queues.GetOrAdd(name);
+        return idempotency.RunAsync(
+            key,
+            (record, deadline) =>
+                editor.ChangeAsync(
+                    queue.TailCache,
+                    queue.Enqueues.RequestExclusiveAccess,
+                    messageId,
+                    delay,
+                    priority,
+                    record,
+                    deadline,
+                    cancellationToken
+                ),
+            outcome => (MessageChangeResult.Done, QueueOutcomeSerializer.Parse(outcome.Json)[0])
+        );
+    }
+
+    /// <summary>Removes a message.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="messageId">The message.</param>
+    /// <param name="isForced">Whether to delete the message even if it is leased, which ends the lease.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
+    public Task<MessageChangeResult> RemoveAsync(
+        string name,
+        string messageId,
+        bool isForced,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        LocalQueue queue = queues.GetOrAdd(name);
+        return idempotency.RunAsync(
+            key,
+            (record, deadline) => editor.RemoveAsync(queue.TailCache, messageId, isForced, record, deadline, cancellationToken),
+            _ => MessageChangeResult.Done
+        );
+    }
+
+    /// <summary>Removes all messages that are in a state.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="state">The state of the messages to delete; null for every state except leased.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
+    public Task<long?> PurgeAsync(string name, MessageState? state, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfEqual(state ?? default, MessageState.Leased);
+        LocalQueue queue = queues.GetOrAdd(name);
+        MessageState[] states = state is { } only ? [only] : [MessageState.Ready, MessageState.Delayed, MessageState.Dead];
+        return idempotency.RunAsync(key, (record, _) => bulkEditor.PurgeAsync(queue.TailCache, states, record, cancellationToken), CountIn);
+    }
+
+    /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="messageIds">The dead letters to redrive; null for all.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    /// <inheritdoc cref="QueueRecipe.RemoveAsync" path="/exception"/>
+    public Task<long?> RedriveAsync(string name, IReadOnlyList<string>? messageIds, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        LocalQueue queue = queues.GetOrAdd(name);
+        return idempotency.RunAsync(
+            key,
+            (record, _) => bulkEditor.RedriveAsync(queue.TailCache, messageIds, record, cancellationToken),
+            CountIn
+        );
+    }
+
+    /// <summary>Subscribes to the dead letters of a queue. Dispose the subscription to stop.</summary>
+    /// <param name="name">The queue, which need not exist yet.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<QueueEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
+    {
+        string path = queues.GetOrAdd(name).TailCache.Pointer;
+        var listener = await feeds.ListenAsync(path, () => new DeadLetterFeed(name, path), cancellationToken);
+        return new Subscription<QueueEvent>(
+            listener,
+            async token =>
+            {
+                QueueState? state = await queueListing.ReadAsync(name, token);
+                return new QueueEvent(QueueEventType.Resync, name) { State = state ?? new QueueState(name, new QueueSettings()) };
+            },
+            lastEventId
+        );
+    }
+
+    private static long? CountIn(StoredOutcome outcome) =>
+        long.Parse(QueueOutcomeSerializer.Parse(outcome.Json)[0], CultureInfo.InvariantCulture);
+}
+
+/// <summary>The result of changing a message.</summary>
+public enum MessageChangeResult
+{
+    /// <summary>The change was applied.</summary>
+    Done,
+
+    /// <summary>The message does not exist.</summary>
+    NotFound,
+
+    /// <summary>The message is leased and was not changed.</summary>
+    Leased,
+}

@@ -1,0 +1,34 @@
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Transitions;
+
+/// <summary>Starts and stops the countdowns of message leases in the <see cref="LeaseExpiryTable"/>. Thread-safe.</summary>
+internal sealed class DeliveryExpiryTracker(LeaseExpiryTable expiryTable)
+{
+    /// <summary>Makes the version check and the removal in <see cref="Forget"/> atomic with respect to <see cref="Track"/>.</summary>
+    private readonly Lock _gate = new();
+
+    internal void Track(string path, int version, DeliveryRecord record)
+    {
+        lock (_gate)
+        {
+            expiryTable.TrackVersion(path, version, TimeSpan.FromMilliseconds(record.LeaseMs), ExpiryCategory.Message, record);
+        }
+    }
+
+    /// <summary>
+    /// Stops tracking a message's lease, which was ended by the write that gave its delivery znode the version <paramref name="version"/>.
+    /// The message may already have been leased again, so a tracked lease with that version or a later one is kept.
+    /// </summary>
+    internal void Forget(string path, int version)
+    {
+        lock (_gate)
+        {
+            if (expiryTable.Known(path) is { } known && known.Version < version)
+            {
+                expiryTable.Forget(path);
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using LockService.Store.Background;
+using LockService.ZooKeeper;
+
+namespace LockService.Store.Sessions;
+
+/// <summary>The size of the largest request that ZooKeeper accepts (<c>jute.maxbuffer</c>). Thread-safe.</summary>
+/// <remarks>
+/// A server closes the connection when it receives a larger request, which delays every request of this instance and looks like any other
+/// lost connection. A client cannot read the setting, so this class measures it on separate sessions. That costs at least one request of
+/// 1 MiB, so it is done only when a large write needs it, and at most once per connection: the setting changes only with a server's restart.
+/// </remarks>
+internal sealed class RequestSizeLimit(SessionManager sessions, CoordinationOptions options, BackgroundWork background, TimeProvider clock)
+{
+    /// <summary>Writes of up to this size are sent without a measurement.</summary>
+    internal const int SafeBytes = 64 * 1024;
+
+    private readonly Lock _gate = new();
+    private SessionStatus? _measuredOn;
+    private Task _measurement = Task.CompletedTask;
+    private volatile int _bytes = ZooKeeperOptions.DefaultMaxRequestBytes;
+
+    /// <summary>The last measured limit, or ZooKeeper's default before the first measurement.</summary>
+    internal int Bytes => _bytes;
+
+    /// <summary>Whether the limit is below the default, which the ZooKeeper client enforces itself.</summary>
+    internal bool IsLowered => _bytes < ZooKeeperOptions.DefaultMaxRequestBytes;
+
+    /// <summary>Whether a measurement has ever been started.</summary>
+    internal bool WasMeasured => Volatile.Read(ref _measuredOn) is not null;
+
+    /// <summary>
+    /// Updates <see cref="Bytes"/>, unless that was done on the current connection. If the measurement fails, the previous value stays.
+    /// </summary>
+    /// <returns>False if the measurement takes longer than <paramref name="atMost"/>. It then continues in the background.</returns>
+    internal async Task<bool> MeasureAsync(TimeSpan atMost, CancellationToken cancellationToken)
+    {
+        Task measurement;
+        lock (_gate)
+        {
+            ZooKeeperClient client = sessions.Current;
+            if (options.HasEnsemble && _measurement.IsCompleted && client.Status != _measuredOn)
+            {
+                _measuredOn = client.Status;
+                _measurement = background.RunAsync("measuring the request size limit", () => MeasureAsync(client));
+            }
+
+            measurement = _measurement;
+        }
+
+        await measurement.WaitAsync(atMost, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return measurement.IsCompleted;
+    }
+
+    private async Task MeasureAsync(ZooKeeperClient client)
+    {
+        try
+        {
+            _bytes = await client.MeasureRequestLimitAsync();
+            if (IsLowered)
+            {
+                sessions.Report(StoreRefusal.LowRequestLimit(_bytes));
+            }
+        }
+        catch (Exception e) when (e is IOException or ZooKeeperException)
+        {
+            // If a write is then too large, the server closes the connection, and the next connection gets a new measurement.
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using System.Net.Sockets;
+using System.Text;
+using LockService.Api.Limits;
+using LockService.Api.Limits.Limiters;
+using LockService.Recipes;
+using LockService.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace LockService.Api.Tests.Limits;
+
+/// <summary>Under overload, holders come first. The tests take the slots themselves, in place of a surge.</summary>
+public sealed class LoadSheddingFilterTests
+{
+    [Fact]
+    public async Task Overloaded_instance_rejects_new_work_and_serves_holders_and_probes()
+    {
+        await using InProcessService service = await StartAsync("", TimeSpan.Zero);
+        await service.ReadyAsync();
+        Caller caller = service.Caller;
+        string lease = (await caller.PostAsync("/v1/locks/held/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
+        (await caller.PostAsync("/v1/queues/jobs/enqueue", """{"body":1}""")).Expect(201);
+        string delivery = (string)(await caller.PostAsync("/v1/queues/jobs/dequeue")).Expect(200).Json["messages"]![0]!["leaseId"]!;
+        FairLimiterSlot[] slots = await OccupyAsync(service, LoadSheddingFilter.Slots);
+
+        Response rejected = await caller.PostAsync("/v1/counters/hits/increment");
+
+        Assert.Equal("1", rejected.ExpectProblem(429, "overloaded").Headers["Retry-After"]);
+        (await caller.PostAsync("/v1/locks/other/acquire")).ExpectProblem(429, "overloaded");
+        (await caller.GetAsync("/v1/locks/held")).ExpectProblem(429, "overloaded");
+        (await caller.PostAsync("/v1/locks/held/renew", $$"""{"leaseId":"{{lease}}"}""")).Expect(200);
+        (await caller.PostAsync("/v1/locks/held/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
+        (await caller.PostAsync("/v1/queues/jobs/ack", $$"""{"leaseIds":["{{delivery}}"]}""")).Expect(200);
+        (await caller.GetAsync("/readyz")).Expect(200);
+        slots[0].Dispose();
+        Assert.Equal(1, (await caller.PostAsync("/v1/counters/hits/increment")).Expect(200).Number("value"));
+    }
+
+    [Fact]
+    public async Task Instance_without_ZooKeeper_reports_that_instead_of_overload()
+    {
+        await using InProcessService service = await StartAsync($"127.0.0.1:{FreePort.Next()}", TimeSpan.Zero);
+        await OccupyAsync(service, LoadSheddingFilter.Slots);
+
+        (await service.Caller.PostAsync("/v1/locks/report/acquire")).ExpectProblem(503, "store-unavailable");
+    }
+
+    [Fact]
+    public async Task Waiters_long_polls_streams_and_unfinished_uploads_hold_no_slot()
+    {
+        await using InProcessService service = await StartAsync("", Timeout.InfiniteTimeSpan);
+        await service.ReadyAsync();
+        (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
+        (await service.Caller.PostAsync("/v1/rate-limits/a/take", """{"limit":1,"windowMs":90000}""")).Expect(200);
+        FairLimiter limiter = service.Services.GetRequiredService<LoadSheddingFilter>().Limiter;
+        await OccupyAsync(service, LoadSheddingFilter.Slots - 1);
+        using TcpClient upload = await SendAsync(service, "POST /v1/locks/b/acquire", "{", missingBytes: 1);
+        (string Line, string Body)[] waits =
+        [
+            ("POST /v1/locks/a/acquire", """{"waitMs":600000}"""),
+            ("POST /v1/queues/a/dequeue", """{"waitMs":600000}"""),
+            ("POST /v1/rate-limits/a/take", """{"limit":1,"windowMs":90000,"waitMs":100000}"""),
+            ("GET /v1/counters/a?atLeast=5&waitMs=600000", ""),
+            ("GET /v1/elections/a?waitMs=600000", ""),
+            ("GET /v1/groups/a?members=5&waitMs=600000", ""),
+            ("GET /v1/config/a?waitMs=600000", ""),
+            ("GET /v1/locks/a/events", ""),
+        ];
+
+        foreach ((string line, string body) in waits)
+        {
+            // The queue is first in, first out, so the request gets the last slot before the test gets it back.
+            using FairLimiterSlot last = (await OccupyAsync(service, 1))[0];
+            using TcpClient waiter = await SendAsync(service, line, body);
+            await Eventually.TrueAsync($"{line} is queued", () => limiter.Queued == 1);
+            last.Dispose();
+
+            (await Eventually.CompletesAsync($"{line} has returned its slot", OccupyAsync(service, 1)))[0].Dispose();
+        }
+    }
+
+    private static Task<InProcessService> StartAsync(string zooKeeper, TimeSpan queueTime) =>
+        InProcessService.StartOnAsync(zooKeeper, [], secure: null, services =>
+            services.AddSingleton(provider => new LoadSheddingFilter(provider.GetRequiredService<CoordinationInstance>(), queueTime))
+        );
+
+    private static async Task<FairLimiterSlot[]> OccupyAsync(InProcessService service, int count)
+    {
+        FairLimiter limiter = service.Services.GetRequiredService<LoadSheddingFilter>().Limiter;
+        FairLimiterSlot[] slots = [.. Enumerable.Range(0, count).Select(i => new FairLimiterSlot(limiter, $"other-{i}"))];
+        await Task.WhenAll(slots.Select(slot => slot.TakeAsync(Timeout.InfiniteTimeSpan, CancellationToken.None)));
+        return slots;
+    }
+
+    private static async Task<TcpClient> SendAsync(InProcessService service, string line, string body, int missingBytes = 0)
+    {
+        var client = new TcpClient(service.Address.Host, service.Address.Port);
+        string headers = $"Host: localhost\r\nContent-Type: application/json\r\nContent-Length: {body.Length + missingBytes}";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"{line} HTTP/1.1\r\n{headers}\r\n\r\n{body}"));
+        return client;
+    }
+}

@@ -1,0 +1,113 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Background;
+using LockService.Store.Commit;
+using LockService.Store.Feeds;
+using LockService.Store.Instances;
+using LockService.Store.Reads;
+using LockService.Store.Sessions;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging.Testing;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+
+namespace LockService.Recipes.Tests.Leases.Tracking;
+
+/// <summary>Tests that <see cref="LeaseExpiryMonitor"/> expires each lease once and on time, and does not spin during an outage.</summary>
+public sealed class LeaseExpiryMonitorTests
+{
+    [Fact]
+    public Task Lease_tracked_by_several_instances_expires_exactly_once() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = [.. Enumerable.Range(0, 3).Select(_ => cluster.Start())];
+            LeaseGrant held = await TestInstances.GrantedAsync(
+                instances[0].Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
+            );
+            using Subscription<LeaseEvent> events = await instances[0].Locks.ListenAsync("report", null, default);
+            Assert.Equal(LeaseEventType.Resync, Assert.Single(await events.ReadAsync(TimeSpan.FromMinutes(1), default)).Type);
+            Task<AcquireResult>[] waiting = [.. instances.Select(instance => instance.Locks.AcquireAsync("report", s_wait, default))];
+
+            LeaseGrant next = await TestInstances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
+
+            Assert.True(next.FencingToken > held.FencingToken);
+            var ends = new List<LeaseEvent>();
+            while (!ends.Exists(end => end.FencingToken == held.FencingToken))
+            {
+                IReadOnlyList<LeaseEvent> told = await Eventually.CompletesAsync(
+                    "the end is reported",
+                    events.ReadAsync(TimeSpan.FromMinutes(1), default)
+                );
+                ends.AddRange(told.Where(change => change.Type is LeaseEventType.Expired or LeaseEventType.Released));
+            }
+
+            Assert.Equal(LeaseEventType.Expired, Assert.Single(ends).Type);
+            Assert.Equal(2, waiting.Count(waiter => !waiter.IsCompleted));
+        });
+
+    [Fact]
+    public Task Shared_leases_of_a_stopped_instance_expire_together_after_one_ttl() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance granting = cluster.Start();
+            for (int i = 0; i < 10; i++)
+            {
+                await TestInstances.GrantedAsync(
+                    granting.Locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared, Ttl = TimeSpan.FromSeconds(3) }, default)
+                );
+            }
+
+            LockRecipe waiting = cluster.Start().Locks;
+            TimeSpan came = cluster.Now;
+            Task<AcquireResult> writer = waiting.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 11);
+            await granting.DisposeAsync();
+
+            await TestInstances.GrantedAsync(writer);
+            cluster.AssertTook(came, TimeSpan.FromSeconds(3));
+        });
+
+    [Fact]
+    public Task Overdue_leases_are_not_retried_in_a_loop_during_an_outage() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(
+                o => o with { StoreDeadline = TimeSpan.FromMilliseconds(100) },
+                network
+            );
+
+            await instance.Get<SessionManager>().WaitForClientAsync(default);
+            network.Refuse(TimeSpan.FromSeconds(5));
+            network.Cut();
+            await Eventually.TrueAsync("the loss is noticed", () =>
+                instance.Get<SessionManager>().Current.Status.State != SessionState.Connected
+            );
+            var logger = new FakeLogger<BackgroundWork>();
+            var expiryTable = new LeaseExpiryTable(
+                instance.Get<SessionManager>(),
+                instance.Get<SharedClock>(),
+                instance.Get<InstanceCount>(),
+                cluster.Clock
+            );
+            await using var monitor = new LeaseExpiryMonitor(
+                expiryTable,
+                instance.Get<IEnumerable<IExpiryHandler>>(),
+                instance.Get<SessionManager>(),
+                instance.Get<StoreClient>(),
+                new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreClient>(), instance.Get<CoordinationOptions>()),
+                new BackgroundWork(cluster.Clock, logger)
+            );
+            monitor.Start();
+
+            expiryTable.TrackVersion("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), ExpiryCategory.Resource);
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
+
+            Assert.Empty(logger.Collector.GetSnapshot());
+        });
+}

@@ -1,0 +1,83 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Idempotency;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases.Waiting;
+
+/// <summary>Tests that <see cref="RejectionBuilder"/> never reports a lock as held to the retry of a request that was granted.</summary>
+public sealed class RejectionBuilderTests
+{
+    private static readonly AcquireOptions s_other = new() { Owner = "other" };
+
+    /// <summary>
+    /// The retry's requests reach ZooKeeper 20 ms apart, and the first attempt commits in each of the gaps in turn. A retry that relied on
+    /// a read of the record from before its read of the document would find no record, and then its own lease as the holder.
+    /// </summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public Task Retry_gets_the_lease_whenever_its_first_attempt_commits(bool hasCachedHolder, bool readsRecordFirst) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance near, CoordinationInstance far) = (cluster.Start(), cluster.StartDistant(1, latencyMs: 10)[0]);
+            var retryWasReplayed = new HashSet<bool>();
+            for (int delayMs = 0; delayMs <= 100; delayMs += 10)
+            {
+                string name = $"lock-{delayMs}";
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
+                if (hasCachedHolder)
+                {
+                    LeaseGrant earlier = await TestInstances.GrantedAsync(far.Locks.AcquireAsync(name, s_other, default));
+                    Assert.True(await near.Locks.ReleaseAsync(name, earlier.LeaseId));
+                }
+
+                if (readsRecordFirst)
+                {
+                    await TestKeys.ExpectRetryAsync(far.Get<IdempotentRequests>(), TestKeys.Request(name));
+                }
+
+                AcquireOptions retry = Keyed(name);
+                Task<AcquireResult> retrying = far.Locks.AcquireAsync(name, retry, default);
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(delayMs));
+                LeaseGrant first = await TestInstances.GrantedAsync(near.Locks.AcquireAsync(name, Keyed(name), default));
+                LeaseGrant second = await TestInstances.GrantedAsync(retrying);
+
+                Assert.Equal(first.LeaseId, second.LeaseId);
+                retryWasReplayed.Add(retry.Key!.Replayed);
+            }
+
+            // Each attempt has won at least once, so the delays span the whole race.
+            Assert.Equal([false, true], retryWasReplayed.Order());
+        });
+
+    [Fact]
+    public Task Retry_learns_that_its_lease_has_ended_although_another_client_holds_the_lock() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
+            LeaseGrant grant = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("a", Keyed("key"), default));
+            Assert.True(await first.Locks.ReleaseAsync("a", grant.LeaseId));
+            await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_other, default));
+
+            Assert.IsType<AcquireResult.Ended>(await second.Locks.AcquireAsync("a", Keyed("key"), default));
+        });
+
+    [Fact]
+    public Task Key_of_a_different_request_is_a_mismatch_although_the_lock_is_held() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
+            await TestInstances.GrantedAsync(first.Locks.AcquireAsync("a", Keyed("key"), default));
+            AcquireOptions different = s_other with { Key = TestKeys.Request("key", content: "different") };
+
+            await Assert.ThrowsAsync<IdempotencyMismatchException>(() => second.Locks.AcquireAsync("a", different, default));
+        });
+
+    private static AcquireOptions Keyed(string key) => new() { Owner = "me", Key = TestKeys.Request(key) };
+}

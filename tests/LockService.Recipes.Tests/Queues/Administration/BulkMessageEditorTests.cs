@@ -1,0 +1,139 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Clients;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Documents;
+using LockService.Store.Requests;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Administration;
+
+/// <summary>Tests how <see cref="BulkMessageEditor"/> purges and redrives messages, including retries after a partial failure.</summary>
+public sealed class BulkMessageEditorTests
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public Task Purge_deletes_messages_in_the_given_state_and_keeps_leased_ones() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, CancellationToken.None);
+            await queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, 100)]), CancellationToken.None);
+            await queues.EnqueueAsync("q", [new NewMessage(TestMessages.Bodies(100)[0]) { Delay = s_lease }], null, CancellationToken.None);
+            IReadOnlyList<LeasedMessage> leased = await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, CancellationToken.None);
+            Assert.Empty(await queues.NackAsync("q", [leased[0].LeaseId], TimeSpan.Zero, CancellationToken.None));
+
+            Assert.Equal(1, await queues.Messages.PurgeAsync("q", MessageState.Dead, null, CancellationToken.None));
+            Assert.Equal(98, await queues.Messages.PurgeAsync("q", MessageState.Ready, null, CancellationToken.None));
+            Assert.Equal((0L, 1L, 1L, 0L), Counts(await queues.GetAsync("q", CancellationToken.None)));
+            Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, CancellationToken.None));
+            Assert.Equal((0L, 0L, 1L, 0L), Counts(await queues.GetAsync("q", CancellationToken.None)));
+            Assert.Null(await queues.Messages.PurgeAsync("none", null, null, CancellationToken.None));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public Task Retried_purge_with_the_same_key_deletes_nothing_more(int ready) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            var key = new KeyedRequest("test", "k", new byte[32]);
+            await queues.EnqueueAsync(
+                "q",
+                [new NewMessage(TestMessages.Bodies(0)[0]) { Delay = ready == 0 ? s_lease : TimeSpan.Zero }],
+                null,
+                CancellationToken.None
+            );
+            Assert.Equal(ready, await queues.Messages.PurgeAsync("q", MessageState.Ready, key, CancellationToken.None));
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), CancellationToken.None);
+
+            Assert.Equal(ready, await queues.Messages.PurgeAsync("q", MessageState.Ready, key, CancellationToken.None));
+
+            Assert.Equal(1, (await queues.GetAsync("q", CancellationToken.None))!.Ready);
+        });
+
+    [Fact]
+    public Task Partly_applied_purge_reports_an_unknown_outcome() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            QueueRecipe queues = cluster.Start(network: network).Queues;
+            QueueRecipe onlooker = cluster.Start().Queues;
+            await queues.EnqueueAsync(
+                "q",
+                [.. Enumerable.Range(0, 10).Select(priority => new NewMessage(TestMessages.Bodies(priority)[0]) { Priority = priority })],
+                null,
+                CancellationToken.None
+            );
+            // Wait for the initial sweeps, so that the fault hits a read of the purge.
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
+            Task<long?> purge = queues.Messages.PurgeAsync("q", MessageState.Ready, null, CancellationToken.None);
+            await Eventually.TrueAsync("some are removed", async () => (await onlooker.GetAsync("q", CancellationToken.None))!.Ready < 8);
+
+            network.CutBeforeForwarding(RequestKind.MultiRead);
+            network.Refuse(TimeSpan.FromSeconds(8));
+
+            OutcomeUnknownException told = await Assert.ThrowsAsync<OutcomeUnknownException>(() => purge);
+            Assert.IsType<StoreUnavailableException>(told.InnerException);
+        });
+
+    [Theory]
+    [InlineData("purge")]
+    [InlineData("redrive")]
+    public Task Stalled_bulk_change_has_no_effect_after_its_retry_has_succeeded(string request) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start(network: network).Queues, cluster.Start().Queues);
+            await a.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, default);
+            await AddDeadLettersAsync(50);
+            network.Stall(s_second / 2, ProxyDirections.ToClient);
+            Task<long?> stalled = ChangeAsync(a);
+
+            Assert.Equal(50, await ChangeAsync(b));
+            await b.Messages.PurgeAsync("q", null, null, default);
+            await AddDeadLettersAsync(90);
+
+            Assert.Equal(50, await stalled);
+            Assert.Equal(90, (await b.GetAsync("q", default))!.DeadLettered);
+
+            Task<long?> ChangeAsync(QueueRecipe queues) =>
+                request == "purge"
+                    ? queues.Messages.PurgeAsync("q", null, Caller.Key(request, "key"), default)
+                    : queues.Messages.RedriveAsync("q", null, Caller.Key(request, "key"), default);
+
+            async Task AddDeadLettersAsync(int count)
+            {
+                await b.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, count)]), default);
+                IReadOnlyList<LeasedMessage> leased = await b.DequeueAsync("q", count, TimeSpan.Zero, s_hour, default);
+                await b.NackAsync("q", [.. leased.Select(message => message.LeaseId)], TimeSpan.Zero, default);
+            }
+        });
+
+    [Fact]
+    public Task Retry_finishes_a_purge_whose_first_write_committed_late() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            QueueRecipe queues = instance.Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies([.. Enumerable.Range(0, 100)]), default);
+            network.StallAtNext(RequestKind.Multi, 3 * s_second);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(PurgeAsync);
+
+            Assert.InRange((await PurgeAsync())!.Value, 1, 99);
+
+            Assert.Equal(0, (await queues.GetAsync("q", default))!.Ready);
+
+            Task<long?> PurgeAsync() => queues.Messages.PurgeAsync("q", null, Caller.Key("purge", "key"), default);
+        });
+
+    private static (long, long, long, long) Counts(QueueState? queue) => (queue!.Ready, queue.Delayed, queue.Leased, queue.DeadLettered);
+}

@@ -1,0 +1,93 @@
+using System.Text;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Commit;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues;
+
+/// <summary>Tests how <see cref="ConsumerRequestHandler"/> replays a dequeue that has an idempotency key.</summary>
+public sealed class ConsumerRequestHandlerTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public Task Replayed_dequeue_returns_the_same_messages_with_restarted_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start().Queues;
+            await one.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+            var lease = TimeSpan.FromSeconds(3);
+            IReadOnlyList<LeasedMessage> first = await DequeueAsync(one, "k", lease);
+
+            IReadOnlyList<LeasedMessage> last = first;
+            for (int i = 0; i < 5; i++)
+            {
+                await cluster.PassAsync(lease * 0.95);
+                last = await DequeueAsync(two, "k", lease);
+            }
+
+            Assert.Equal(first.Select(Shown), last.Select(Shown));
+            Assert.All(last, message => Assert.Equal(1, message.DeliveryCount));
+            Assert.Empty(await one.AckAsync("q", [.. first.Select(message => message.LeaseId)], CancellationToken.None));
+        });
+
+    [Fact]
+    public async Task Replayed_dequeue_omits_ended_leases_and_shortens_none()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), CancellationToken.None);
+        IReadOnlyList<LeasedMessage> first = await DequeueAsync(instance.Queues, "k", s_lease);
+        await instance.Queues.AckAsync("q", [first[0].LeaseId], CancellationToken.None);
+        string delivery = Assert.Single(await instance.Queue.PathsAsync(QueueFolder.Deliveries));
+        string extended = (await instance.TextAsync(delivery))!.Replace("60000", "90000", StringComparison.Ordinal);
+        await instance.Direct.SetDataAsync(delivery, Encoding.UTF8.GetBytes(extended), -1);
+
+        IReadOnlyList<LeasedMessage> again = await DequeueAsync(instance.Queues, "k", s_lease);
+
+        Assert.Equal([Shown(first[1])], again.Select(Shown));
+        Assert.Equal(extended, await instance.TextAsync(delivery));
+    }
+
+    [Fact]
+    public async Task Retry_of_a_keyed_dequeue_with_a_lost_reply_receives_the_same_messages()
+    {
+        await using TestInstance one = await TestInstance.StartAsync(zookeeper);
+        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+        await one.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2, 3), CancellationToken.None);
+        await one.CommitAsync(new AtomicWrite("/").Check("/", -1));
+        using var leaving = new CancellationTokenSource();
+        Task dropped = one.Proxy.DropNextReply(RequestKind.Multi);
+        one.Proxy.Refuse();
+        Task<IReadOnlyList<LeasedMessage>> lost = one.Queues.DequeueAsync(
+            "q",
+            2,
+            TimeSpan.Zero,
+            s_lease,
+            TestKeys.Request("k"),
+            leaving.Token
+        );
+        await Eventually.CompletesAsync("the reply is lost", dropped);
+        await leaving.CancelAsync();
+        one.Proxy.Admit();
+        await Eventually.TrueAsync("the caller has left", () => lost.IsCompleted);
+
+        // The lost request has leased the first two messages, so a request that is not recognized as its retry would get the third.
+        Assert.Equal(2, (await two.Queues.GetAsync("q", default))!.Leased);
+        IReadOnlyList<LeasedMessage> again = await DequeueAsync(two.Queues, "k", s_lease);
+        Assert.Equal([1, 2], again.Select(TestMessages.Number));
+
+        Assert.Equal(again.Select(Shown), (await DequeueAsync(one.Queues, "k", s_lease)).Select(Shown));
+        Assert.All(again, message => Assert.Equal(1, message.DeliveryCount));
+    }
+
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues, string key, TimeSpan lease) =>
+        queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, TestKeys.Request(key), CancellationToken.None);
+
+    private static string Shown(LeasedMessage message) =>
+        $"{message.MessageId} {message.LeaseId} {Encoding.UTF8.GetString(message.Body.Span)}";
+}

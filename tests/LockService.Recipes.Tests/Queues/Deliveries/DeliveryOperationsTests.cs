@@ -1,0 +1,86 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues.Deliveries;
+
+/// <summary>Tests <see cref="DeliveryOperations"/> with acknowledgements that are late and extensions that are retried.</summary>
+/// <remarks>The ordinary cases are in <see cref="QueueRecipeTests"/>.</remarks>
+public sealed class DeliveryOperationsTests
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public Task Late_acknowledgement_does_not_affect_the_next_delivery() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), CancellationToken.None);
+            LeasedMessage late = Assert.Single(
+                await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), CancellationToken.None)
+            );
+            LeasedMessage next = Assert.Single(
+                await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, CancellationToken.None)
+            );
+
+            Assert.Equal([late.LeaseId], await queues.AckAsync("q", [late.LeaseId], CancellationToken.None));
+
+            Assert.Empty(await queues.AckAsync("q", [next.LeaseId], CancellationToken.None));
+        });
+
+    [Fact]
+    public Task Ack_of_a_lease_from_a_deleted_queue_does_not_report_a_valid_lease_in_the_same_batch_as_lost() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance stale = cluster.StartWithoutSweeps();
+            QueueRecipe other = cluster.Start().Queues;
+            await stale.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            LeasedMessage old = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await other.RemoveAsync("q", StateCondition.None, null, default);
+            await other.EnqueueAsync("q", TestMessages.Bodies(2), default);
+            LeasedMessage valid = Assert.Single(await other.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            Assert.Equal([old.LeaseId], await stale.Queues.AckAsync("q", [old.LeaseId, valid.LeaseId], default));
+        });
+
+    [Fact]
+    public Task Retried_extension_restarts_the_lease_and_reports_a_lease_that_has_ended() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await a.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            string[] leases = [Assert.Single(await a.DequeueAsync("q", 1, TimeSpan.Zero, s_second, default)).LeaseId];
+            Assert.Empty(await ExtendAsync(a));
+            await cluster.PassAsync(2.5 * s_second);
+
+            Assert.Empty(await ExtendAsync(b));
+
+            Assert.Empty(await a.DequeueAsync("q", 1, 2.9 * s_second, s_hour, default));
+            Assert.Single(await a.DequeueAsync("q", 1, 2 * s_second, s_hour, default));
+            Assert.Equal(leases, await ExtendAsync(b));
+
+            Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) => queues.ExtendAsync("q", leases, 3 * s_second, default);
+        });
+
+    [Fact]
+    public Task Neither_an_extension_nor_its_replay_shortens_a_lease() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            string[] leases = [Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_second, default)).LeaseId];
+            await queues.ExtendAsync("q", leases, s_second, default);
+            await queues.ExtendAsync("q", leases, s_hour, default);
+
+            await queues.ExtendAsync("q", leases, s_second, default);
+            await queues.ExtendAsync("q", leases, s_second, default);
+
+            Assert.Empty(await queues.DequeueAsync("q", 1, 5 * s_second, s_hour, default));
+        });
+}
