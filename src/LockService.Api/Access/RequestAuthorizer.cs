@@ -1,7 +1,7 @@
 using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Api.Settings;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 
 namespace LockService.Api.Access;
 
@@ -58,7 +58,7 @@ internal static class RequestAuthorizer
         foreach (NamedLease lease in resources.Leases)
         {
             // A message's lease id does not name its queue. It is only valid for the queue in the path, which has already been checked.
-            if (LeasedResource.Of(lease.Id) is var (kind, name))
+            if (LeaseId.ParseResource(lease.Id) is var (kind, name))
             {
                 Require(caller, verb, kind, name);
             }

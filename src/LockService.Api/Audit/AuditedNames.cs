@@ -1,6 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Problems;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 
 namespace LockService.Api.Audit;
 
@@ -36,8 +36,8 @@ internal readonly record struct AuditedNames(string? Kind, IReadOnlyList<string>
 
         IEnumerable<(string? Kind, string Name)> named = resources.Names.Select(resource => (resource.Kind ?? kind, resource.Name));
         IEnumerable<(string? Kind, string Name)> leased = (leaseIds ?? resources.Leases.Select(lease => lease.Id))
-            .Select(LeasedResource.Of)
-            .OfType<LeasedResource>()
+            .Select(LeaseId.ParseResource)
+            .OfType<(string Kind, string Name)>()
             .Select(resource => ((string?)resource.Kind, resource.Name));
         return Of(named.Concat(leased)).DefaultIfEmpty(inPath);
     }

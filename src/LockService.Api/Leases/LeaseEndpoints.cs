@@ -7,6 +7,7 @@ using LockService.Api.Requests;
 using LockService.Api.Responses;
 using LockService.Contracts.Leases;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Locks;
 using LockService.Store.Feeds;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -81,7 +82,7 @@ internal static class LeaseEndpoints
     )
     {
         // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
-        RequestAuthorizer.RequireSomeReadable(context, LeasedResource.RevocableKinds);
+        RequestAuthorizer.RequireSomeReadable(context, LeaseKind.RevocableFolders);
         Subscription<RevokedLease> events = await bulkLeases.ListenToRevokedAsync(last.Value, cancellationToken);
         return EventStream.Of(events, LeaseTranslation.ToSent);
     }

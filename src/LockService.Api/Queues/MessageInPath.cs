@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
@@ -17,7 +17,7 @@ internal readonly record struct MessageInPath(string MessageId) : IEndpointParam
     public static ValueTask<MessageInPath> BindAsync(HttpContext context)
     {
         var id = (string)context.Request.RouteValues[Parameter]!;
-        if (MessageIds.IsLeaseId(id) || LeasedResource.Of(id) is not null)
+        if (MessageIds.IsLeaseId(id) || LeaseId.ParseResource(id) is not null)
         {
             throw new ProblemException(
                 InvalidRequest.For(

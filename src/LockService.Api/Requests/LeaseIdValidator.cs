@@ -1,6 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Problems;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Queues;
 
 namespace LockService.Api.Requests;
@@ -30,7 +30,7 @@ internal static class LeaseIdValidator
 
     private static string? Explain(HttpContext context, NamedLease lease)
     {
-        if (LeasedResource.Of(lease.Id) is { } resource)
+        if (LeaseId.ParseResource(lease.Id) is { } resource)
         {
             string owner = Describe(resource.Kind, resource.Name);
             string route = $"/v1/{resource.Kind}/{Uri.EscapeDataString(resource.Name)}";
@@ -55,7 +55,7 @@ internal static class LeaseIdValidator
     }
 
     /// <summary>Says where the lease was sent, if the endpoint serves another resource than the lease's; otherwise null.</summary>
-    private static string? FindWrongTarget(HttpContext context, LeasedResource resource)
+    private static string? FindWrongTarget(HttpContext context, (string Kind, string Name) resource)
     {
         string? kind = context.GetEndpoint()!.Metadata.GetRequiredMetadata<RouteAccess>().Kind;
         if (kind is null or "config" || context.Request.RouteValues[NameInPath.Parameter] is not string name)
@@ -64,7 +64,7 @@ internal static class LeaseIdValidator
             return null;
         }
 
-        return resource == new LeasedResource(kind, name) ? null : $"but was sent to {Describe(kind, name)}";
+        return resource == (kind, name) ? null : $"but was sent to {Describe(kind, name)}";
     }
 
     private static string Describe(string kind, string name) => $"the {(kind == "once" ? "once key" : kind.TrimEnd('s'))} '{name}'";

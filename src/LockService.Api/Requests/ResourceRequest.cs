@@ -5,6 +5,7 @@ using LockService.Api.Problems;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -77,7 +78,7 @@ internal static class JsonBodyBinder
         RequestAuthorizer.Require(context, resources);
 
         // A storage service verifies the ids that its own clients present, so for verify another resource's lease is just "not valid".
-        if (body is not VerifyRequest { LeaseId: { } verified } || LeasedResource.Of(verified) is null)
+        if (body is not VerifyRequest { LeaseId: { } verified } || LeaseId.ParseResource(verified) is null)
         {
             LeaseIdValidator.ThrowIfInvalid(context, resources.Leases);
         }

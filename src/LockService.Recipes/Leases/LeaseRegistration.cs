@@ -45,7 +45,6 @@ internal static class LeaseRegistration
         services.AddSingleton<LeaseDocumentPolicy>();
         services.AddSingleton<LeaseWriteBuilder>();
         services.AddSingleton<LeaseConflictResolver>();
-        services.AddSingleton<LeaseBatches>();
         services.AddSingleton<LeaseBindingsReader>();
         services.AddSingleton<WaiterMailboxes>();
         services.AddSingleton<RemoteGrantWatcher>();

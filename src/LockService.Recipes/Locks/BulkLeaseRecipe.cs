@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
@@ -12,7 +14,7 @@ namespace LockService.Recipes.Locks;
 
 /// <summary>
 /// Renews or releases many leases of any kind in one call, for example all leases of a process. Each lease is treated as in a
-/// separate request.
+/// separate request, and group commit packs the writes into a few transactions.
 /// </summary>
 /// <remarks>
 /// All leases are read in one batch. Those that have ended are reported as lost, and each of the others is written with its own version
@@ -24,12 +26,24 @@ internal sealed class BulkLeaseRecipe(
     Func<LeaseKind, ILeaseTerminator> terminatorOf,
     CommitPipelines pipelines,
     CoordinationOptions options,
-    LeaseBatches batches,
-    FeedRegistry<RevokedLease> revoked
+    LeaseReader leaseReader,
+    FeedRegistry<RevokedLease> revoked,
+    TimeProvider clock
 )
 {
     /// <summary>The maximum number of leases in one call.</summary>
     public const int MaxLeases = 1_000;
+
+    /// <summary>
+    /// The maximum number of leases that are being renewed or released at once, across all batch requests. That many writes fill about five
+    /// transactions, which bounds how long other requests wait behind them.
+    /// </summary>
+    private const int MaxInFlight = 1_000;
+
+    /// <summary>The number of leases per read. It keeps the response small even if every lease has the maximum metadata.</summary>
+    private const int ReadAtOnce = 200;
+
+    private readonly Channel<bool> _inFlight = Channel.CreateBounded<bool>(MaxInFlight);
 
     /// <summary>
     /// Subscribes to the revocations of all leases, so that a client needs only one stream for everything it holds. Dispose the
@@ -63,7 +77,7 @@ internal sealed class BulkLeaseRecipe(
         AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
         string[] asked = Distinct(leaseIds);
         Deadline deadline = pipelines.NewDeadline();
-        LeaseGrant?[] grants = await batches.ServeAsync(
+        LeaseGrant?[] grants = await ServeAsync(
             asked,
             versioned => renewer.RenewSeenAsync(versioned, new RenewTerms(ttl), deadline, cancellationToken),
             deadline
@@ -79,7 +93,7 @@ internal sealed class BulkLeaseRecipe(
     {
         string[] asked = Distinct(leaseIds);
         Deadline deadline = pipelines.NewDeadline();
-        LeaseId?[] ended = await batches.ServeAsync(asked, EndAsync, deadline);
+        LeaseId?[] ended = await ServeAsync(asked, EndAsync, deadline);
         string[] lost = LostOf(asked, ended);
         return new ReleasedLeases(asked.Length - lost.Length, lost);
 
@@ -89,6 +103,85 @@ internal sealed class BulkLeaseRecipe(
                 .EndAsync(versioned.Id, new HolderRemoval(versioned.Id.Node), deadline);
             return hasEnded ? versioned.Id : null;
         }
+    }
+
+    /// <summary>
+    /// Reads the leases, and applies an operation to each one that exists. Cached versions are not used, because one stale version would
+    /// fail the whole batched transaction.
+    /// </summary>
+    /// <returns>The result for each lease, in the given order; null if the lease does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">No lease was changed.</exception>
+    /// <exception cref="OutcomeUnknownException">Some of the leases may have been changed.</exception>
+    private async Task<T?[]> ServeAsync<T>(IReadOnlyList<string> leaseIds, Func<VersionedLease, Task<T?>> serve, Deadline deadline)
+        where T : class
+    {
+        Dictionary<string, VersionedLease> current = await FindAsync(leaseIds, deadline);
+        var failures = new ConcurrentQueue<CoordinationException>();
+        using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
+        T?[] served = await Task.WhenAll(leaseIds.Select(ServeOneAsync));
+        if (failures.IsEmpty)
+        {
+            return served;
+        }
+
+        if (failures.All(failure => failure is StoreUnavailableException) && Array.TrueForAll(served, result => result is null))
+        {
+            throw failures.First();
+        }
+
+        throw new OutcomeUnknownException("Some leases may not have been processed. Retry the request.", failures.First());
+
+        async Task<T?> ServeOneAsync(string leaseId)
+        {
+            if (!current.TryGetValue(leaseId, out VersionedLease? lease))
+            {
+                return null;
+            }
+
+            try
+            {
+                await EnterAsync(limit.Token);
+                try
+                {
+                    return await serve(lease);
+                }
+                finally
+                {
+                    _inFlight.Reader.TryRead(out _);
+                }
+            }
+            catch (UnreadableDataException)
+            {
+                // No retry can succeed, so report the lease as lost instead of failing the whole batch.
+                return null;
+            }
+            catch (CoordinationException e)
+            {
+                failures.Enqueue(e);
+                return null;
+            }
+        }
+    }
+
+    private async Task EnterAsync(CancellationToken limit)
+    {
+        try
+        {
+            await _inFlight.Writer.WriteAsync(true, limit);
+        }
+        catch (OperationCanceledException e)
+        {
+            throw new StoreUnavailableException("Too many leases are already being renewed or released.", e);
+        }
+    }
+
+    private async Task<Dictionary<string, VersionedLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
+    {
+        LeaseId[] known = [.. leaseIds.Select(id => LeaseId.Parse(options.Root, id)).OfType<LeaseId>()];
+        VersionedLease?[][] seen = await Task.WhenAll(
+            known.Chunk(ReadAtOnce).Select(chunk => leaseReader.FindAsync(chunk, deadline, skipsUnreadable: true))
+        );
+        return seen.SelectMany(chunk => chunk).OfType<VersionedLease>().ToDictionary(found => found.Id.Text);
     }
 
     private static string[] Distinct(IReadOnlyList<string> leaseIds)

@@ -1,6 +1,5 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -12,7 +11,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Locks;
 
 /// <summary>
-/// Tests how <see cref="BulkLeaseRecipe"/> and <see cref="LeaseBatches"/> renew and release many leases of all kinds in one call.
+/// Tests how <see cref="BulkLeaseRecipe"/> renews and releases many leases of all kinds in one call.
 /// </summary>
 public sealed class BulkLeaseRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {

@@ -9,6 +9,7 @@ using LockService.Api.Requests;
 using LockService.Api.Settings;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Preview.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
@@ -96,7 +97,7 @@ internal static class TransactionEndpoints
             { Ack: { } ack } => new("ack", "queues", ack.Queue),
             { PutConfig: { } put } => new("PUT", "config", put.Key, put.Comment),
             { DeleteConfig: { } delete } => new("DELETE", "config", delete.Key),
-            { Release: { } release } when LeasedResource.Of(release.LeaseId) is var (kind, name) => new("release", kind, name),
+            { Release: { } release } when LeaseId.ParseResource(release.LeaseId) is var (kind, name) => new("release", kind, name),
             _ => null,
         };
 

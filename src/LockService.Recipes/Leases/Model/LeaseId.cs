@@ -72,6 +72,11 @@ internal sealed record LeaseId(LeaseResource Resource, string Node)
             : null;
     }
 
+    /// <summary>Extracts the kind of resource, such as <c>locks</c>, and its name, without checking that the lease exists.</summary>
+    /// <returns>Null if the text is not a lease id, or is the id of a message lease, which contains no name.</returns>
+    internal static (string Kind, string Name)? ParseResource(string id) =>
+        Parse(root: "", id)?.Resource is { } resource ? (resource.Kind.Folder, resource.Name) : null;
+
     /// <summary>
     /// The content of the idempotency record of a grant or renewal. A retry gets the rest of its response by renewing the lease.
     /// </summary>

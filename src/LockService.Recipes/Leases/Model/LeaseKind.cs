@@ -22,6 +22,9 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
     /// <summary>The members of a group do not contend, so a group has no waiters. Its recipe manages their znodes.</summary>
     internal static readonly IReadOnlyList<LeaseKind> All = [.. WithWaiters, Group];
 
+    /// <summary>The folders of the kinds that can be force-released.</summary>
+    internal static readonly IReadOnlyList<string> RevocableFolders = [.. WithWaiters.Select(kind => kind.Folder)];
+
     /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>
     internal static LeaseKind? Of(char code) => All.FirstOrDefault(kind => kind.Code == code);
 }
