@@ -34,9 +34,6 @@ public sealed class ReadBatchResult
 
     internal ReadBatchResult(IReadOnlyList<ReadPartResult> parts) => _parts = parts;
 
-    /// <summary>The number of results, one per read.</summary>
-    public int Count => _parts.Count;
-
     /// <summary>The error of one read; <see cref="ErrorCode.Ok"/> if it succeeded.</summary>
     public ErrorCode Error(int index) => _parts[index].Error;
 

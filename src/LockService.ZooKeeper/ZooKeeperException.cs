@@ -59,10 +59,7 @@ public sealed class ConnectionLossException : ZooKeeperException
 public sealed class SessionEndedException : ZooKeeperException
 {
     internal SessionEndedException(SessionEnd end, string? reason)
-        : base(RequestOutcome.NotSent, $"The request was not sent: the session has ended ({end}). {reason}".TrimEnd(), null) => End = end;
-
-    /// <summary>Why the session ended.</summary>
-    public SessionEnd End { get; }
+        : base(RequestOutcome.NotSent, $"The request was not sent: the session has ended ({end}). {reason}".TrimEnd(), null) { }
 }
 
 /// <summary>The request is larger than <see cref="ZooKeeperOptions.MaxRequestBytes"/>. It was not sent; nothing was changed.</summary>

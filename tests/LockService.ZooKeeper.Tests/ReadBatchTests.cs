@@ -20,7 +20,7 @@ public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
 
         ReadBatchResult result = await client.ReadAsync(batch);
 
-        Assert.Equal(1_000, result.Count);
+        Assert.Throws<ArgumentOutOfRangeException>(() => result.Error(1_000));
         Assert.All(Enumerable.Range(0, 1_000), i => Assert.Equal(i % 7 == 0, result.Data(i) is not null));
     }
 
@@ -64,7 +64,7 @@ public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
             new ReadBatch().GetData("/n").GetChildren("/n").GetData("/no").GetChildren("/no").GetData("/closed").GetChildren("/")
         );
 
-        Assert.Equal(6, result.Count);
+        Assert.Throws<ArgumentOutOfRangeException>(() => result.Error(6));
         Assert.Equal(s_data, result.Data(0)?.Data.ToArray());
         Assert.Equal(await client.ExistsAsync("/n"), result.Data(0)?.Stat);
         Assert.Equal(["c"], result.Children(1));
@@ -81,7 +81,9 @@ public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
-        Assert.Equal(0, (await client.ReadAsync(new ReadBatch())).Count);
+        ReadBatchResult result = await client.ReadAsync(new ReadBatch());
+
+        Assert.Throws<ArgumentOutOfRangeException>(() => result.Error(0));
     }
 
     [Fact]

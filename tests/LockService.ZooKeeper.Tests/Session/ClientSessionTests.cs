@@ -189,7 +189,7 @@ public abstract class ClientSessionTests(ZooKeeperFixture zookeeper)
         proxy.Admit();
 
         SessionEndedException ended = await Assert.ThrowsAsync<SessionEndedException>(() => waiting);
-        Assert.Equal(SessionEnd.Expired, ended.End);
+        Assert.Contains("(Expired)", ended.Message, StringComparison.Ordinal);
         Assert.Equal(RequestOutcome.NotSent, ended.Outcome);
         await Assert.ThrowsAsync<SessionEndedException>(() => client.ExistsAsync("/e"));
         await Assert.ThrowsAsync<SessionEndedException>(() => client.WhenConnectedAsync());

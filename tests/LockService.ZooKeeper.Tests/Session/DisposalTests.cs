@@ -20,7 +20,7 @@ public abstract class DisposalTests(ZooKeeperFixture zookeeper)
         await Dispose(client);
 
         SessionEndedException ended = await Assert.ThrowsAsync<SessionEndedException>(() => waiting);
-        Assert.Equal(SessionEnd.Closed, ended.End);
+        Assert.Contains("(Closed)", ended.Message, StringComparison.Ordinal);
     }
 
     [Fact]
