@@ -4,19 +4,6 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>Whether the server at an address has the same data as a session.</summary>
-public enum Membership
-{
-    /// <summary>The server did not respond in time, has no quorum, or rejected the client.</summary>
-    Unknown,
-
-    /// <summary>The server belongs to the session's ensemble, or is the same standalone server.</summary>
-    Member,
-
-    /// <summary>The server is another standalone server, or belongs to another ensemble.</summary>
-    Foreign,
-}
-
 /// <summary>
 /// Tests for properties of servers that the protocol does not report. The tests open short sessions of their own, with the client's
 /// settings, so they do not disturb the client's requests.

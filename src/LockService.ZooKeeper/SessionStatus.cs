@@ -2,37 +2,6 @@ using System.Net;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>The states of a session.</summary>
-public enum SessionState
-{
-    /// <summary>Waiting for the first connection, or reconnecting. Requests are queued.</summary>
-    Connecting,
-
-    /// <summary>Connected to a server that accepts writes.</summary>
-    Connected,
-
-    /// <summary>
-    /// The session has ended permanently. Its watches are gone, the server deletes its ephemeral znodes, and new requests fail without
-    /// being sent.
-    /// </summary>
-    Ended,
-}
-
-/// <summary>Why a session ended.</summary>
-public enum SessionEnd
-{
-    /// <summary>The client was disposed.</summary>
-    Closed,
-
-    /// <summary>A server reported that the session has expired. No request sent on it can take effect any more.</summary>
-    Expired,
-
-    /// <summary>
-    /// The server rejected the credentials, or requires authentication that the client lacks. The client never continues unauthenticated.
-    /// </summary>
-    AuthenticationFailed,
-}
-
 /// <summary>
 /// An immutable snapshot of a session's state, linked to its successor. A consumer that follows <see cref="Next"/> sees every change,
 /// however slow the consumer is. Its continuations never run on the thread that reads the connection, so it cannot stall the session.

@@ -125,6 +125,3 @@ internal sealed class TlsMaterial : IDisposable
         }
     }
 }
-
-/// <summary>A certificate or key file is missing or invalid.</summary>
-internal sealed class UnusableFileException(string file, string reason) : IOException($"'{file}' cannot be used: {reason}");

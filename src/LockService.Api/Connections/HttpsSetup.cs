@@ -165,6 +165,3 @@ internal static class HttpsSetup
     private static string? PathIn(IConfigurationSection certificate, string key) =>
         certificate[key] is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 }
-
-/// <summary>The files of one certificate, and the configuration section that names them.</summary>
-internal sealed record CertificateFiles(string Setting, string Path, string? KeyPath, string? Password);

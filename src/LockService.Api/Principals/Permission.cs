@@ -5,19 +5,6 @@ using LockService.Contracts;
 
 namespace LockService.Api.Principals;
 
-/// <summary>The level of a permission. Each level includes the preceding ones.</summary>
-internal enum Verb
-{
-    /// <summary>Read, list and watch a resource.</summary>
-    Read,
-
-    /// <summary>Perform normal operations, such as acquire, increment and enqueue.</summary>
-    Use,
-
-    /// <summary>Perform operations that affect other clients, such as force-release, changing settings and deleting.</summary>
-    Admin,
-}
-
 /// <summary>One permission, such as <c>use locks/billing.*</c>, <c>read counters/*</c>, <c>use */billing.*</c> or <c>admin *</c>.</summary>
 /// <param name="Verb">The permission level.</param>
 /// <param name="Kind">The kind of resource as it appears in routes, or null for all kinds.</param>
@@ -84,10 +71,4 @@ internal sealed partial record Permission(Verb Verb, string? Kind, NamePattern N
     /// <summary>A colon may replace the space after the verb, because OAuth scopes cannot contain spaces.</summary>
     [GeneratedRegex(@"^(?<verb>read|use|admin)[ :](?<kind>\*|[a-z-]+(?=/))(/(?<names>.+))?\z")]
     private static partial Regex Form();
-}
-
-/// <summary>An exact resource name, or a name prefix.</summary>
-internal readonly record struct NamePattern(string Text, bool IsPrefix)
-{
-    internal bool Matches(string name) => IsPrefix ? name.StartsWith(Text, StringComparison.Ordinal) : name == Text;
 }

@@ -88,38 +88,6 @@ internal sealed record PrincipalFile
     }
 }
 
-/// <summary>An identity with its credentials and permissions.</summary>
-/// <remarks>The optional lists have setters, because the generated deserializer would set an omitted init-only property to null.</remarks>
-internal sealed record Principal
-{
-    /// <summary>Two keys allow rotation without downtime.</summary>
-    internal const int MaxKeys = 2;
-
-    public required string Name { get; init; }
-
-    public IReadOnlyList<PrincipalKey> Keys { get; set; } = [];
-
-    /// <summary>The subjects or subject alternative names of the principal's client certificates.</summary>
-    public IReadOnlyList<string> Certificates { get; set; } = [];
-
-    public required IReadOnlyList<string> Permissions { get; init; }
-}
-
-/// <summary>The id and hash of an API key. They are enough to verify the key, but not to use it.</summary>
-internal sealed record PrincipalKey
-{
-    public required string Id { get; init; }
-
-    public required string Sha256 { get; init; }
-
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public DateTimeOffset? Expires { get; init; }
-
-    /// <summary>The hash as bytes, or null if <see cref="Sha256"/> is malformed.</summary>
-    [JsonIgnore]
-    internal byte[]? Hash => Sha256.Length == 64 && Sha256.All(char.IsAsciiHexDigit) ? Convert.FromHexString(Sha256) : null;
-}
-
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web,
     GenerationMode = JsonSourceGenerationMode.Metadata,

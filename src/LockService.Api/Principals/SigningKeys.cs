@@ -76,8 +76,3 @@ internal sealed record SigningKeys(IList<SigningKey> Keys, string? Issuer)
             _ => key is ECDsaSecurityKey { KeySize: >= 256 },
         };
 }
-
-/// <summary>One key of an identity provider.</summary>
-/// <param name="Key">The public key.</param>
-/// <param name="Algorithm">The only algorithm with which it may be used, or null if the key does not declare one.</param>
-internal sealed record SigningKey(SecurityKey Key, string? Algorithm);

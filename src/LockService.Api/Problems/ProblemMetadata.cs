@@ -7,9 +7,6 @@ namespace LockService.Api.Problems;
 /// <param name="Exception">The recipe exception that this endpoint reports as the error, or null.</param>
 internal sealed record ProblemMetadata(ProblemKind Kind, Type? Exception = null);
 
-/// <summary>Marks an endpoint whose requests can stay open for a long time, because they wait or stream events.</summary>
-internal sealed record LongRunningMetadata;
-
 /// <summary>
 /// Declares the errors that arise outside the handlers: in parameter binding, and from exceptions that the problem mapper translates.
 /// </summary>

@@ -1,4 +1,3 @@
-using LockService.Api.Problems;
 using LockService.Api.Settings;
 using Microsoft.Extensions.Options;
 
@@ -21,14 +20,4 @@ internal sealed class FeatureGateMiddleware(RequestDelegate next, IOptions<Featu
 
         return next(context);
     }
-}
-
-/// <summary>Endpoint metadata: the preview feature that a route belongs to.</summary>
-internal sealed record RequiredFeatureMetadata(PreviewFeatures Feature)
-{
-    internal ProblemResult ToProblem() =>
-        new(
-            ProblemKind.FeatureDisabled,
-            $"The preview feature '{FeatureOptions.Format(Feature)}' is disabled on this instance by the setting {FeatureOptions.Key}."
-        );
 }

@@ -126,22 +126,6 @@ internal static class IdempotencyKey
     }
 }
 
-/// <summary>Binds the idempotency key of a request without a body.</summary>
-/// <param name="Request">Null if the request has no key.</param>
-internal readonly record struct IdempotencyKeyInHeader(KeyedRequest? Request)
-{
-    public static ValueTask<IdempotencyKeyInHeader> BindAsync(HttpContext context)
-    {
-        if (!context.Request.Headers.ContainsKey(IdempotencyKey.Header))
-        {
-            return default;
-        }
-
-        using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        return new(new IdempotencyKeyInHeader(IdempotencyKey.Read(context, digest)));
-    }
-}
-
 /// <summary>Endpoint metadata: a retry with the same idempotency key is safe.</summary>
 internal sealed record IdempotencyKeyMetadata;
 

@@ -9,7 +9,6 @@ using LockService.Contracts.Validation;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Net.Http.Headers;
-using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
@@ -87,15 +86,4 @@ internal readonly record struct RawBodyRequest(string Name, byte[] Bytes, string
             return false;
         }
     }
-}
-
-/// <summary>Declares that an endpoint accepts a body of any content type.</summary>
-internal sealed record RawBodyMetadata
-{
-    internal const string ContentType = "*/*";
-
-    /// <summary>The content type of a body whose type is unknown.</summary>
-    internal const string Unknown = "application/octet-stream";
-
-    internal static OpenApiSchema Schema => new() { Type = JsonSchemaType.String, Format = "binary" };
 }

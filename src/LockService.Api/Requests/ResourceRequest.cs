@@ -4,7 +4,6 @@ using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
-using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -26,26 +25,6 @@ internal readonly record struct ResourceRequest<T>(string Name, T Body, KeyedReq
         string name = NameInPath.Read(context, errors);
         (T body, KeyedRequest? key) = await JsonBodyBinder.ReadAsync<T>(context, errors, new RequestedResources());
         return new(name, body, key);
-    }
-
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => JsonBodyBinder.Describe<T>(builder);
-}
-
-/// <summary>
-/// Binds and validates a request that has a JSON body and no resource name in its path. Invalid requests never reach the handler.
-/// </summary>
-/// <param name="Body">The body, with defaults for omitted fields.</param>
-/// <param name="Key">The request's idempotency key, or null if it has none.</param>
-internal readonly record struct BodyOnlyRequest<T>(T Body, KeyedRequest? Key) : IEndpointParameterMetadataProvider
-    where T : class, new()
-{
-    public static async ValueTask<BodyOnlyRequest<T>> BindAsync(HttpContext context)
-    {
-        // The path names no resource, so the audit log takes the names from the body.
-        var resources = new RequestedResources();
-        context.Features.Set(resources);
-        (T body, KeyedRequest? key) = await JsonBodyBinder.ReadAsync<T>(context, new RequestErrors(), resources);
-        return new(body, key);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => JsonBodyBinder.Describe<T>(builder);
@@ -94,11 +73,3 @@ internal static class JsonBodyBinder
     internal static void Describe<T>(EndpointBuilder builder)
         where T : class, new() => builder.Metadata.Add(new JsonBodyMetadata(typeof(T), JsonBodyReader<T>.IsOptional));
 }
-
-/// <summary>
-/// Declares an endpoint's body type for the OpenAPI document. The framework's own metadata would also make routing reject requests by
-/// Content-Type, including those with an empty body, which <c>curl -d ''</c> sends as a form.
-/// </summary>
-/// <param name="Body">The body's type.</param>
-/// <param name="IsOptional">Returns whether the body may be omitted. It is a function so that the check does not run at start-up.</param>
-internal sealed record JsonBodyMetadata(Type Body, Func<bool> IsOptional);

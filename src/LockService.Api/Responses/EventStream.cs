@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Reflection;
 using System.Text;
-using System.Text.Json;
-using LockService.Contracts;
 using LockService.Store;
 using LockService.Store.Feeds;
 using Microsoft.AspNetCore.Http.Features;
@@ -108,14 +106,4 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
         body.Write(sent.Data);
         body.Write("\n\n"u8);
     }
-}
-
-/// <summary>One event in a stream.</summary>
-/// <param name="Type">The event's name.</param>
-/// <param name="Id">The event's id, which a client sends as Last-Event-ID to resume the stream.</param>
-/// <param name="Data">The event's data, as UTF-8 JSON.</param>
-internal readonly record struct SentEvent(string Type, string Id, byte[] Data)
-{
-    internal static SentEvent Of<T>(string type, string id, T reply) =>
-        new(type, id, JsonSerializer.SerializeToUtf8Bytes(reply, ContractJson.Of<T>()));
 }

@@ -4,9 +4,6 @@ using System.Text;
 
 namespace LockService.Cli.Commands;
 
-/// <summary>A section of the top-level help.</summary>
-internal sealed record CommandGroup(string Title, Command[] Commands, bool IsPreview = false);
-
 /// <summary>Prints help within 80 columns. System.CommandLine's own help cannot group commands or show examples.</summary>
 internal sealed class HelpPage(IReadOnlyList<CommandGroup> groups) : SynchronousCommandLineAction
 {

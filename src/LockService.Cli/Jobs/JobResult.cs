@@ -4,19 +4,3 @@ namespace LockService.Cli.Jobs;
 /// <param name="State">How far the job got.</param>
 /// <param name="ExitCode">The job's exit code, or one of <see cref="ExitCodes"/>.</param>
 internal readonly record struct JobResult(JobState State, int ExitCode);
-
-/// <summary>The stages of a job.</summary>
-internal enum JobState
-{
-    /// <summary>The guardian or the command could not be started. The reason has been printed.</summary>
-    FailedToStart,
-
-    /// <summary>The guardian is supervising the job. This is never the final state.</summary>
-    Running,
-
-    /// <summary>No process of the job is left, except for daemons that may outlive it.</summary>
-    Ended,
-
-    /// <summary>The job had to be stopped, but has processes of another user, which are still running.</summary>
-    BeyondReach,
-}

@@ -110,6 +110,3 @@ internal static unsafe partial class StandardOutput
     /// <summary><c>struct pollfd</c>.</summary>
     private readonly record struct PollEntry(int File, short Wanted, short Found);
 }
-
-/// <summary>The program that reads standard output has exited, as <c>head</c> does.</summary>
-internal sealed class BrokenPipeException() : IOException("could not write to standard output: Broken pipe");

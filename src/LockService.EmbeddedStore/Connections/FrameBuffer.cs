@@ -4,9 +4,6 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.EmbeddedStore.Connections;
 
-/// <summary>Complete length-prefixed frames in a buffer rented from <see cref="ArrayPool{T}.Shared"/>.</summary>
-internal readonly record struct FrameBatch(byte[] Buffer, int Length);
-
 /// <summary>Splits the byte stream of one client into length-prefixed frames. Not thread-safe.</summary>
 internal sealed class FrameBuffer
 {

@@ -1,8 +1,5 @@
 namespace LockService.EmbeddedStore.Connections;
 
-/// <summary>Frames received on a connection. Null frames mean that the connection was closed.</summary>
-internal readonly record struct ReceivedFrames(ClientConnection Connection, FrameBatch? Frames);
-
 /// <summary>
 /// The queue that carries requests from the connections' threads to the server thread. Thread-safe, with a single consumer.
 /// </summary>

@@ -5,9 +5,6 @@ using static SQLitePCL.raw;
 
 namespace LockService.EmbeddedStore.Storage;
 
-/// <summary>Receives one key of a map and its value. The value is valid only during the call.</summary>
-internal delegate void RecordVisitor(long key, ReadOnlySpan<byte> value);
-
 /// <summary>The <c>record</c> table, which holds the value of each key as of the last compaction.</summary>
 /// <remarks>
 /// <para>

@@ -1,5 +1,4 @@
 using System.Text;
-using LockService.Store.Feeds;
 
 namespace LockService.Recipes.Preview.Groups;
 
@@ -27,27 +26,6 @@ public sealed record GroupState(string Name, long Generation, IReadOnlyList<Grou
 /// <param name="JoinedAt">The wall clock time of the member's latest join. For display only.</param>
 /// <param name="Remaining">An estimate of the time until the member's lease expires.</param>
 public sealed record GroupMember(string Member, ReadOnlyMemory<byte> Data, int Weight, DateTimeOffset JoinedAt, TimeSpan Remaining);
-
-/// <summary>A change in a group's membership.</summary>
-/// <param name="Type">The type of the change.</param>
-/// <param name="Name">The group.</param>
-public sealed record GroupEvent(GroupEventType Type, string Name) : CoordinationEvent
-{
-    /// <inheritdoc/>
-    public override bool IsResync => Type == GroupEventType.Resync;
-
-    /// <summary>The member's name; null for <see cref="GroupEventType.Resync"/>.</summary>
-    public string? Member { get; init; }
-
-    /// <summary>The JSON data that the member has published.</summary>
-    public ReadOnlyMemory<byte> Data { get; init; }
-
-    /// <summary>The member's weight in the partition assignment.</summary>
-    public int Weight { get; init; }
-
-    /// <summary>The whole state; only for <see cref="GroupEventType.Resync"/>.</summary>
-    public GroupState? State { get; init; }
-}
 
 /// <summary>The types of <see cref="GroupEvent"/>.</summary>
 public enum GroupEventType

@@ -195,13 +195,3 @@ internal sealed class BulkLeaseRecipe(
     private static string[] LostOf<T>(string[] asked, T?[] served)
         where T : class => [.. asked.Where((_, i) => served[i] is null)];
 }
-
-/// <summary>The result of a batch renewal.</summary>
-/// <param name="Renewed">The renewed leases, in the order of the request.</param>
-/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
-public sealed record RenewedLeases(IReadOnlyList<LeaseGrant> Renewed, IReadOnlyList<string> Lost);
-
-/// <summary>The result of a batch release.</summary>
-/// <param name="Released">The number of leases that were released.</param>
-/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
-public sealed record ReleasedLeases(int Released, IReadOnlyList<string> Lost);

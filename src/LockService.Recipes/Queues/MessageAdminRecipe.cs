@@ -175,16 +175,3 @@ internal sealed class MessageAdminRecipe(
     private static long? CountIn(StoredOutcome outcome) =>
         long.Parse(QueueOutcomeSerializer.Parse(outcome.Json)[0], CultureInfo.InvariantCulture);
 }
-
-/// <summary>The result of changing a message.</summary>
-public enum MessageChangeResult
-{
-    /// <summary>The change was applied.</summary>
-    Done,
-
-    /// <summary>The message does not exist.</summary>
-    NotFound,
-
-    /// <summary>The message is leased and was not changed.</summary>
-    Leased,
-}

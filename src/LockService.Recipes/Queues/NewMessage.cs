@@ -2,11 +2,6 @@ using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues;
 
-/// <summary>The result of enqueueing one message.</summary>
-/// <param name="MessageId">The id of the message, or of the earlier message that it duplicates.</param>
-/// <param name="IsDuplicate">Whether the message was dropped because of its deduplication key.</param>
-public readonly record struct EnqueueResult(string MessageId, bool IsDuplicate);
-
 /// <summary>A message to enqueue.</summary>
 /// <param name="Body">UTF-8 JSON, at most 256 KiB.</param>
 public sealed record NewMessage(ReadOnlyMemory<byte> Body)

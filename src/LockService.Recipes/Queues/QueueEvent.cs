@@ -16,15 +16,3 @@ public sealed record QueueEvent(QueueEventType Type, string Name) : Coordination
     /// <summary>The whole state; only for <see cref="QueueEventType.Resync"/>.</summary>
     public QueueState? State { get; init; }
 }
-
-/// <summary>The types of <see cref="QueueEvent"/>.</summary>
-public enum QueueEventType
-{
-    /// <summary>
-    /// A snapshot of the current state, which replaces events that may have been missed. Every new stream starts with one.
-    /// </summary>
-    Resync,
-
-    /// <summary>A message became a dead letter.</summary>
-    DeadLettered,
-}

@@ -82,23 +82,3 @@ public sealed record QueueSettings : StoredRecord
         }
     }
 }
-
-/// <summary>How a dead letter affects its message group.</summary>
-public enum DeadLetterEffect
-{
-    /// <summary>The next message of the group is delivered.</summary>
-    Continue,
-
-    /// <summary>No message of the group is delivered until the dead letter is redriven or deleted.</summary>
-    Stop,
-}
-
-/// <summary>How long a deduplication key rejects duplicates.</summary>
-public enum DeduplicationScope
-{
-    /// <summary>For the deduplication window, counted from the enqueue.</summary>
-    Window,
-
-    /// <summary>As long as the message is in the queue, dead letters included.</summary>
-    UntilAcked,
-}

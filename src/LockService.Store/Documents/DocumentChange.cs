@@ -77,23 +77,3 @@ internal sealed class DocumentChange<T, TOutcome>(
         _applied.ExtraOperations?.Invoke(write);
     }
 }
-
-/// <summary>The decision of a change: the new content and the outcome for the caller.</summary>
-/// <param name="IsEffective">False if the change is rejected and the document stays unchanged.</param>
-/// <param name="Content">The new content.</param>
-/// <param name="Outcome">The outcome to return to the caller.</param>
-internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Content, TOutcome Outcome)
-{
-    /// <summary>
-    /// Adds further operations to the same transaction; null for none. They must not fail permanently, or the write is retried until its
-    /// deadline.
-    /// </summary>
-    internal Action<AtomicWrite>? ExtraOperations { get; init; }
-}
-
-/// <summary>The result of a change to a document.</summary>
-/// <param name="IsEffective">False if the change was rejected.</param>
-/// <param name="Outcome">The outcome from the change's decision.</param>
-/// <param name="Zxid">The zxid of the write that included the change.</param>
-/// <param name="WrittenAtMs">The commit time in Unix milliseconds, on the wall clock of ZooKeeper's leader. Informational only.</param>
-internal readonly record struct DocumentResult<TOutcome>(bool IsEffective, TOutcome Outcome, long Zxid, long WrittenAtMs);

@@ -21,19 +21,3 @@ public sealed record StateCondition(bool? Exists = null, IReadOnlyList<long>? Ve
         (Exists is not { } wanted || wanted == exists)
         && (Versions is null || (exists && version is { } known && Versions.Contains(known)));
 }
-
-/// <summary>The result of removing a resource.</summary>
-public enum RemoveResult
-{
-    /// <summary>The resource was removed.</summary>
-    Removed,
-
-    /// <summary>The resource did not exist.</summary>
-    NotFound,
-
-    /// <summary>The condition did not hold, and nothing was changed.</summary>
-    ConditionFailed,
-
-    /// <summary>The resource has holders or waiters, and nothing was changed. Does not apply to counters.</summary>
-    InUse,
-}

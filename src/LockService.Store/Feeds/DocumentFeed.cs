@@ -22,10 +22,3 @@ internal sealed class DocumentFeed(string path) : Feed<DocumentEvent>(path)
         Log.Append(new DocumentEvent(false));
     }
 }
-
-/// <summary>A document has changed, or may have.</summary>
-internal sealed record DocumentEvent(bool IsGap) : CoordinationEvent
-{
-    /// <inheritdoc/>
-    public override bool IsResync => IsGap;
-}

@@ -84,8 +84,3 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request) : W
         return new StoredOutcome(node.Data[request.Fingerprint.Length..], node.Stat);
     }
 }
-
-/// <summary>The recorded outcome of a request.</summary>
-/// <param name="Json">The outcome as the recipe serialized it.</param>
-/// <param name="Stat">The record's stat. Its creation zxid and time are those of the request's effect.</param>
-internal sealed record StoredOutcome(ReadOnlyMemory<byte> Json, Stat Stat);

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace LockService.Store.Pages;
 
 /// <summary>
@@ -76,16 +74,6 @@ internal abstract record PageIndex : StoredRecord
     }
 }
 
-/// <summary>Identifies a page by its list's <see cref="PageIndex.Id"/> and its number.</summary>
-internal readonly record struct PageName(string List, long Number)
-{
-    private const string Prefix = "/page-";
-
-    internal static bool IsPageOf(string document, string path) => path.StartsWith(document + Prefix, StringComparison.Ordinal);
-
-    internal string PathIn(string document) => string.Create(CultureInfo.InvariantCulture, $"{document}{Prefix}{List}-{Number}");
-}
-
 /// <summary>A <see cref="PageIndex"/> together with the entries that it describes, once the pages have been read. Immutable.</summary>
 /// <remarks>Only <see cref="PagedList{T}"/> creates and interprets it.</remarks>
 internal sealed record PageIndex<T> : PageIndex
@@ -107,6 +95,3 @@ internal sealed record PageIndex<T> : PageIndex
 /// <param name="Page">The number of its page; null if it is inline.</param>
 /// <param name="Bit">Its bit in that page's mask.</param>
 internal sealed record PageEntry<T>(T Item, long Position, long? Page = null, long Bit = 0);
-
-/// <summary>The content of a page's znode.</summary>
-internal sealed record StoredPage<T>(long[] Positions, T[] Items) : StoredRecord;

@@ -189,21 +189,3 @@ internal sealed partial class PageReader(BatchedReads reads, TimeProvider clock,
         internal static partial void Lost(ILogger logger, int count, string path);
     }
 }
-
-/// <summary>Content with lists that may be stored in pages. Right after parsing, such a list has only its inline entries.</summary>
-internal interface IPagedDocument<out T>
-{
-    PageIndex[] Indexes { get; }
-
-    /// <summary>Returns the content with its whole lists (<see cref="PagedList{T}.Load"/>); null if one of them is unreadable.</summary>
-    T WithPages(IReadOnlyDictionary<PageName, PageData> pages);
-}
-
-/// <summary>The data of a page's znode.</summary>
-internal sealed class PageData(byte[] bytes)
-{
-    internal byte[] Bytes => bytes;
-
-    /// <summary>The entries, once <see cref="PagedList{T}"/> has parsed them.</summary>
-    internal object? Parsed { get; set; }
-}

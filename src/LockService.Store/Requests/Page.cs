@@ -17,8 +17,3 @@ public sealed record Page<T>(IReadOnlyList<T> Items, string? Next)
     internal Page<TResult> Select<TResult>(Func<T, TResult> selector) =>
         new([.. Items.Select(selector)], Next) { Prefixes = Prefixes, Unreadable = Unreadable };
 }
-
-/// <summary>A resource whose znode this version cannot read, because another program or a newer version wrote it.</summary>
-/// <param name="Name">The name of the resource.</param>
-/// <param name="Error">What is wrong, and how to fix it.</param>
-public sealed record UnreadableResource(string Name, string Error);

@@ -35,6 +35,3 @@ internal sealed class WaiterLimiter(int limit)
         }
     }
 }
-
-/// <summary>Register one for each <see cref="WaiterLimiter"/> that the metrics should report, under the given name.</summary>
-internal sealed record WaiterKind(string Name, WaiterLimiter Limiter);

@@ -2,9 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace LockService.Store.Sweeping;
 
-/// <summary>Adds a feature's sweeps. An instance calls every registered delegate once, when it starts.</summary>
-internal delegate void SweepSetup(SweepRunner sweeps);
-
 /// <summary>Lets a feature register its sweeps together with its components.</summary>
 internal static class SweepRegistration
 {

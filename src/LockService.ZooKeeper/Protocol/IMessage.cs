@@ -24,20 +24,3 @@ internal interface IMessage<TReply>
     /// </summary>
     WatchKind? KeptWatch(ErrorCode error) => null;
 }
-
-/// <summary>The reply of an operation that returns nothing.</summary>
-internal readonly struct Nothing;
-
-/// <summary>
-/// The kinds of watch, in the order in which a setWatches2 request lists them when it restores watches after a reconnect. <c>Exist</c> is a
-/// watch that <c>exists</c> set on a missing znode. The first three kinds are one-shot, and are the only ones that the older setWatches
-/// request supports.
-/// </summary>
-internal enum WatchKind
-{
-    Data,
-    Exist,
-    Child,
-    Persistent,
-    Recursive,
-}

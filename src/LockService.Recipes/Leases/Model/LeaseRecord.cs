@@ -99,15 +99,6 @@ internal sealed record LeaseRecord : StoredRecord
         MemberNode is null ? [path] : [path, $"{LeaseResource.ParentOf(path)}/{MemberNode}"];
 }
 
-/// <summary>A lease's record and its fencing token. The instance caches this, so that a renewal need not read the lease's znode.</summary>
-internal sealed record RecordWithToken(LeaseRecord Record, long Token);
-
-/// <summary>A lease as it was read from ZooKeeper.</summary>
-/// <param name="Id">The lease's identity.</param>
-/// <param name="Version">The version of its znode.</param>
-/// <param name="Content">Its record and fencing token.</param>
-internal sealed record VersionedLease(LeaseId Id, int Version, RecordWithToken Content);
-
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault

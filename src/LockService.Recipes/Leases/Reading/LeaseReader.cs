@@ -216,14 +216,3 @@ internal sealed class LeaseReader(
     /// <param name="Lease">Null if the lease has ended since the document was read.</param>
     private sealed record HolderWithRecord(Holder Holder, LeaseRecord? Lease);
 }
-
-/// <summary>
-/// Adds the clients that hold or wait for a resource without going through the service, if any, to the state that was built from its
-/// document.
-/// </summary>
-internal delegate Task<LeaseResourceState> ExternalHolderReader(
-    LeaseResource resource,
-    LeaseDocument document,
-    LeaseResourceState state,
-    CancellationToken cancellationToken
-);

@@ -1,8 +1,5 @@
-using System.Collections.Concurrent;
 using LockService.Recipes.Leases.Model;
-using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Requests;
 
 namespace LockService.Recipes.Leases.Tracking;
 
@@ -91,58 +88,4 @@ internal sealed class WaiterMailbox(LeaseRequest request, ZxidTimeline timeline,
         TaskCompletionSource awaited = Interlocked.Exchange(ref _changed, NewSignal());
         awaited.TrySetResult();
     }
-}
-
-/// <summary>The notifications that a <see cref="WaiterMailbox"/> holds. Each becomes the <c>WaiterEvent</c> of the same name.</summary>
-[Flags]
-internal enum WaiterNotification
-{
-    /// <summary>
-    /// The waiter was removed from its document. Unlike the other notifications, this one stays in the mailbox permanently.
-    /// </summary>
-    Dropped = 1,
-    LivenessChanged = 2,
-    Reconnected = 4,
-}
-
-/// <summary>A lease that has been granted but not yet delivered to its client.</summary>
-/// <param name="Content">The lease.</param>
-/// <param name="SentAt">A timestamp that precedes the grant: a safe lower bound for the start of the lease.</param>
-internal sealed record UndeliveredGrant(RecordWithToken Content, long SentAt);
-
-/// <summary>The acquire requests that this instance serves, by the znode names that their leases will have. Thread-safe.</summary>
-internal sealed class WaiterMailboxes(CoordinationOptions options)
-{
-    private readonly ConcurrentDictionary<string, WaiterMailbox> _byNode = new();
-    private readonly ConcurrentDictionary<string, WaiterMailbox> _checkerByResource = new();
-
-    /// <summary>Limits the requests that wait at this instance.</summary>
-    internal WaiterLimiter Limiter { get; } = new(options.MaxWaiters);
-
-    internal IEnumerable<WaiterMailbox> All => _byNode.Values;
-
-    internal WaiterMailbox? Find(string node) => _byNode.GetValueOrDefault(node);
-
-    /// <summary>Makes the matching waiters read their documents again, because they may have missed a change.</summary>
-    internal void Resynchronize(Func<WaiterMailbox, bool> matches)
-    {
-        foreach (WaiterMailbox mailbox in _byNode.Values.Where(matches))
-        {
-            mailbox.Post(WaiterNotification.Reconnected);
-        }
-    }
-
-    internal void Add(WaiterMailbox mailbox) => _byNode[mailbox.Request.Node] = mailbox;
-
-    internal void Remove(WaiterMailbox mailbox)
-    {
-        _byNode.TryRemove(mailbox.Request.Node, out _);
-        _checkerByResource.TryRemove(KeyValuePair.Create(mailbox.Request.Resource.Path, mailbox));
-    }
-
-    /// <summary>
-    /// Returns whether the given waiter is responsible for the periodic check of the resource's document. The first local waiter to ask is
-    /// responsible until it leaves. One check per resource is enough, and its cost then does not grow with the number of waiters.
-    /// </summary>
-    internal bool TryBecomeChecker(WaiterMailbox mailbox) => _checkerByResource.GetOrAdd(mailbox.Request.Resource.Path, mailbox) == mailbox;
 }

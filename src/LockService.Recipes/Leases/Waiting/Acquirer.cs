@@ -64,12 +64,3 @@ internal sealed class Acquirer(
             clock
         );
 }
-
-/// <summary>
-/// Returns the function that takes the place of <see cref="Acquirer.AcquireAsync"/> for locks that other programs also take directly on
-/// ZooKeeper, or null for other resources. That function creates the idempotency record later than the lease, so the record is read first.
-/// </summary>
-internal delegate Acquire? AcquireOverride(LeaseResource resource);
-
-/// <inheritdoc cref="Acquirer.AcquireAsync"/>
-internal delegate Task<AcquireResult> Acquire(LeaseRequest request, CancellationToken cancellationToken);

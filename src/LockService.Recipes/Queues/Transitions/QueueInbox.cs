@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace LockService.Recipes.Queues.Transitions;
 
 /// <summary>
@@ -94,21 +92,4 @@ internal sealed class QueueInbox
             return _signal.Task;
         }
     }
-}
-
-/// <summary>The inboxes of the queues that this instance holds in memory, by name. Thread-safe.</summary>
-internal sealed class QueueInboxes
-{
-    private readonly ConcurrentDictionary<string, QueueInbox> _inboxes = new();
-
-    internal QueueInbox? Find(string name) => _inboxes.GetValueOrDefault(name);
-
-    internal QueueInbox Add(string name)
-    {
-        var inbox = new QueueInbox();
-        _inboxes[name] = inbox;
-        return inbox;
-    }
-
-    internal void Remove(string name) => _inboxes.TryRemove(name, out _);
 }

@@ -1,0 +1,8 @@
+namespace LockService.EmbeddedStore.Tree;
+
+internal enum EditKind
+{
+    Created,
+    Deleted,
+    DataSet,
+}

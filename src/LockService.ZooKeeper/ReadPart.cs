@@ -1,0 +1,3 @@
+namespace LockService.ZooKeeper;
+
+internal readonly record struct ReadPart(string Path, bool OfChildren);
