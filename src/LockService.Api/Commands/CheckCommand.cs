@@ -43,7 +43,11 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         }
 
         CheckAddresses(builder.Configuration, app.Services.GetOptions<AccessOptions>());
-        HttpsSetup.FilesIn(builder.Configuration).ToList().ForEach(CheckCertificate);
+        foreach (CertificateFiles certificate in HttpsSetup.FilesIn(builder.Configuration))
+        {
+            CheckCertificate(certificate);
+        }
+
         await IdentityProviderCheck.RunAsync(app.Services.GetOptions<AccessOptions>(), report);
         CheckOpenFiles(app.Services.GetRequiredService<ConnectionLimits>());
         CheckAuditFile(app.Services.GetOptions<GuardOptions>().AuditFile);

@@ -187,7 +187,11 @@ internal sealed partial class ConnectionLimiter(ConnectionLimits limits, TimePro
         lock (_gate)
         {
             Forget(client);
-            _inUse -= client.IsInUse ? 1 : 0;
+            if (client.IsInUse)
+            {
+                _inUse--;
+            }
+
             client.IsInUse = false;
         }
     }

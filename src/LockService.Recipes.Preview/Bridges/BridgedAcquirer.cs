@@ -142,7 +142,7 @@ internal sealed class ContenderWaits(
     internal async Task<(bool IsFirst, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         bool mayWait = request.RemainingWait(clock) > TimeSpan.Zero;
-        using WaiterLimiter.Reservation? seat = mayWait ? mailboxes.Limiter.Reserve() : null;
+        using WaiterLimiter.Reservation? seat = ReserveWaiterCapacity(mayWait);
         BridgedLock bridged = locks.Find(request.Resource)!;
         string contender = bridged.ContenderOf(request.Node, request.Options.Mode);
         if (!await bridged.EnterAsync(request.LeaseId.Path, contender, request.Options.Owner))
@@ -163,6 +163,16 @@ internal sealed class ContenderWaits(
         }
 
         return (true, hasWaited);
+    }
+
+    private WaiterLimiter.Reservation? ReserveWaiterCapacity(bool mayWait)
+    {
+        if (!mayWait)
+        {
+            return null;
+        }
+
+        return mailboxes.Limiter.Reserve();
     }
 
     private async Task RenewAndWaitAsync(LeaseRequest request, BridgedLock bridged, Contender blocker, CancellationToken cancellationToken)
