@@ -20,7 +20,7 @@ internal static class RequestAuthorizer
         RouteAccess? access = endpoint?.Metadata.GetMetadata<RouteAccess>();
         if (access?.Area is { } area && options.PublicAreas.Contains(area))
         {
-            return !ProbeCredentialParameter.LacksCredential(context);
+            return !CredentialProbeMetadata.LacksCredential(context);
         }
 
         if (context.Caller is not { } caller)

@@ -75,7 +75,7 @@ internal sealed class ClientQuotaMiddleware(
         return next(context);
     }
 
-    private bool FailsAuthentication(HttpContext probe) => ProbeCredentialParameter.LacksCredential(probe) && _requiresAuthentication;
+    private bool FailsAuthentication(HttpContext probe) => CredentialProbeMetadata.LacksCredential(probe) && _requiresAuthentication;
 
     private async Task InvokeWithSlotAsync(HttpContext context, RateLimitLease slot)
     {

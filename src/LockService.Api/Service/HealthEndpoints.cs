@@ -1,6 +1,7 @@
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Problems;
+using LockService.Api.Requests;
 using LockService.Api.Responses;
 using LockService.Api.Settings;
 using LockService.Contracts.Service;
@@ -13,6 +14,11 @@ namespace LockService.Api.Service;
 /// <summary>The liveness and readiness probes. They are ASP.NET Core health checks whose responses use the API's JSON formats.</summary>
 internal static class HealthEndpoints
 {
+    private static readonly ParameterMetadata s_authenticate = QueryFlags.Describe(
+        "authenticate",
+        "Whether to also fail if the service requires a credential and does not accept this request's. No permission is needed."
+    );
+
     internal static void AddHealthProbes(this WebApplicationBuilder builder) =>
         builder.Services.AddHealthChecks().AddCheck<StoreHealthCheck>(StoreHealthCheck.Name);
 
@@ -27,7 +33,8 @@ internal static class HealthEndpoints
             .MapGroup("")
             .WithMetadata(new ProblemMetadata(ProblemKind.StoreUnavailable), new ProblemMetadata(ProblemKind.Draining))
             .WithMetadata(
-                ProbeCredentialParameter.Parameter,
+                s_authenticate,
+                new CredentialProbeMetadata(context => QueryFlags.Read(context, s_authenticate.Name)),
                 new ProblemMetadata(ProblemKind.Unauthenticated),
                 new ProblemMetadata(ProblemKind.AuthenticationUnavailable),
                 new ProblemMetadata(ProblemKind.QuotaExceeded)

@@ -5,8 +5,8 @@ using Xunit;
 namespace LockService.Api.Tests.Access;
 
 /// <summary>The readiness probe that also checks the client's credential.</summary>
-public sealed class ProbeCredentialParameterTests(ProbeCredentialParameterTests.StrictService service)
-    : IClassFixture<ProbeCredentialParameterTests.StrictService>
+public sealed class CredentialProbeMetadataTests(CredentialProbeMetadataTests.StrictService service)
+    : IClassFixture<CredentialProbeMetadataTests.StrictService>
 {
     private const string Probe = "/readyz?authenticate=true";
 
