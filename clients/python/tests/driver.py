@@ -70,8 +70,6 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
                 await result(turn.publish(1))
             return {"value": turn.value}
         case "spawn":
-            if not USE_ASYNCIO and step["count"] >= 5000:
-                sys.setswitchinterval(1)  # As the README advises for thousands of threads.
             names = [step["step"]["name"].replace("{i}", str(number)) for number in range(step["count"])]
             spawned[step["id"]] = [in_background(execute(client, {**step["step"], "name": one})) for one in names]
         case "join":

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import math
+import queue
 import sys
 from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
@@ -96,6 +97,29 @@ def test_closing_ends_the_queued_waits(client: Client, service: LocalService, mo
         eventually(lambda: [len(queue.queued) for queue in queues.copy().values()] == [2])
     assert all(isinstance(call.exception(TIMEOUT), RuntimeError) for call in calls)
     assert not queues
+
+
+def test_only_the_next_deadlines_have_timers_and_every_wait_ends(monkeypatch: pytest.MonkeyPatch) -> None:
+    timeouts: dict[object, float | None] = {}
+
+    class RecordingQueue(queue.SimpleQueue[bool]):
+        def get(self, block: bool = True, timeout: float | None = None) -> bool:
+            timeouts[self] = timeout
+            return super().get(block, timeout)
+
+    time, closed, waits = 0, CancelToken(), []
+    monkeypatch.setattr("lockservice._http.wakeup.now", lambda: time)
+    with ThreadPoolExecutor(20) as threads, contextlib.ExitStack() as cleanup:
+        cleanup.callback(closed.cancel)
+        for deadline in [3600, 3601, *(number / 100 for number in range(1, 19))]:
+            wakeup = Wakeup(closed)
+            wakeup._wakeups = RecordingQueue()
+            waits.append(threads.submit(wakeup.wait, deadline))
+            eventually(lambda: len(timeouts) == len(waits))
+        assert list(timeouts.values())[4:] == [None] * 16
+        time = 1
+        for wait in waits[2:]:
+            wait.result(TIMEOUT)
 
 
 @pytest.mark.parametrize("resources", [1, 15_000])

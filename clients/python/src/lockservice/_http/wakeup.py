@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import bisect
 import contextlib
 import math
+import os
 import queue
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
 
 from .._cancellation import CancelToken, current_token
 from .._clock import now
@@ -17,6 +20,46 @@ Wake = Callable[[], object]
 _MAX_TIMEOUT = 24 * 3600.0
 """The platform's timers overflow with very long timeouts."""
 
+_MAX_TIMERS = 2
+"""More than one, because a signal handler can keep the main thread from passing its timer on."""
+
+
+class _Deadlines:
+    """Gives timers only to the threads whose deadlines are next (the Leader/Followers pattern).
+
+    The waits of a burst end together. With a timer each, thousands of threads would compete for the interpreter lock,
+    and starve the threads that read responses and renew leases. Here, a thread gets its timer when an earlier thread
+    has resumed, so threads wake only as fast as the process can run them.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.RLock()  # Reentrant, because a signal handler may make a call.
+        self._sorted: list[tuple[float, int, Wakeup]] = []
+
+    @contextlib.contextmanager
+    def tracking(self, wakeup: Wakeup, deadline: float) -> Iterator[None]:
+        if math.isinf(deadline):
+            yield
+            return
+        entry = (deadline, id(wakeup), wakeup)
+        try:
+            with self._lock:
+                bisect.insort(self._sorted, entry)
+                self._start_timers()
+            yield
+        finally:
+            with self._lock:
+                del self._sorted[bisect.bisect_left(self._sorted, entry) : bisect.bisect_right(self._sorted, entry)]
+                self._start_timers()
+
+    def _start_timers(self) -> None:
+        for _, _, wakeup in self._sorted[:_MAX_TIMERS]:
+            wakeup.start_timer()
+
+
+_deadlines_by_process: dict[int, _Deadlines] = {}
+"""A forked child has none of its parent's threads."""
+
 
 class Wakeup:
     """A ``Wake`` for one use."""
@@ -24,17 +67,25 @@ class Wakeup:
     def __init__(self, closed: CancelToken) -> None:
         self._closed = closed
         self._wakeups: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        self._has_timer = False
 
     def __call__(self) -> None:
         self._wakeups.put(True)
 
+    def start_timer(self) -> None:
+        if not self._has_timer:
+            self._has_timer = True
+            self._wakeups.put(False)
+
     def wait(self, until: float = math.inf) -> None:
         """Returns when woken, or at the time ``until``. Raises ``RuntimeError`` if the client is closed."""
         token, is_woken = current_token(), False
-        with token.on_cancel(self), self._closed.on_cancel(self):
+        deadlines = _deadlines_by_process.setdefault(os.getpid(), _Deadlines())
+        with token.on_cancel(self), self._closed.on_cancel(self), deadlines.tracking(self, until):
             while not is_woken and (remaining := until - now()) > 0:
+                timeout = min(remaining, _MAX_TIMEOUT) if self._has_timer else None
                 with contextlib.suppress(queue.Empty):
-                    is_woken = self._wakeups.get(timeout=min(remaining, _MAX_TIMEOUT))
+                    is_woken = self._wakeups.get(timeout=timeout)
         token.raise_if_cancelled()
         check_open(self._closed)
 
