@@ -48,7 +48,7 @@ public class RateLimitClient
         string path = $"{ResourcePath.Of(Kind, name)}/take";
 
         // A queued call is serialized later, and the caller may reuse its request meanwhile.
-        CallResult result = await SendTakeAsync(Context().Calls, path, request with { }, hasKey, cancellationToken).ConfigureAwait(false);
+        CallResult result = await SendTakeAsync(Context(), path, request with { }, hasKey, cancellationToken).ConfigureAwait(false);
 
         // The rate-limited problem has the same fields as the success response, with allowed set to false.
         if (!result.SucceededUnless(RateLimitErrorCodes.RateLimited))
@@ -103,13 +103,15 @@ public class RateLimitClient
             );
 
     private static Task<CallResult> SendTakeAsync(
-        ServiceCaller calls,
+        ClientContext context,
         string path,
         TakeRateLimitRequest request,
         bool hasKey,
         CancellationToken cancellationToken
     )
     {
+        ServiceCaller calls = context.Calls;
+        long calledAt = context.Clock.GetTimestamp();
         var wait = TimeSpan.FromMilliseconds(request.WaitMs);
 
         // An invalid wait is sent as it is, for the service to reject.
@@ -124,7 +126,10 @@ public class RateLimitClient
 
         Call CreateCall(TimeSpan rest)
         {
-            Call call = Call.Post(path, request with { WaitMs = (long)Math.Ceiling(rest.TotalMilliseconds) }, rest);
+            Call call = Call.Post(path, request with { WaitMs = (long)Math.Ceiling(rest.TotalMilliseconds) }, rest) with
+            {
+                CalledAt = calledAt,
+            };
             return hasKey ? call : call with { Key = null };
         }
     }

@@ -224,3 +224,13 @@ def test_message_that_its_handler_acknowledges_is_not_acknowledged_again(
     queue.consume(handle, stop=stop)
     assert not queue.messages()
     assert queue.name not in caplog.text
+
+
+def test_nack_after_the_callers_own_ack_logs_no_loss(client: Client, caplog: pytest.LogCaptureFixture) -> None:
+    queue = client.queue("settled-twice")
+    queue.enqueue(1)
+    [message] = queue.dequeue(lease=3600)
+    queue.ack(message)
+    with pytest.raises(LeaseLost):
+        queue.nack(message)
+    assert "settled-twice was lost" not in caplog.text

@@ -46,6 +46,9 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>The rest of the wait for which a try stands in. The try is retried for at least this long.</summary>
     internal TimeSpan MinRetryTime { get; init; }
 
+    /// <summary>For a waiting call, the timestamp at which it entered the client's queues.</summary>
+    internal long? CalledAt { get; init; }
+
     /// <summary>An additional header, such as <c>If-Match</c>.</summary>
     internal (string Name, string Value)? Header { get; init; }
 
@@ -69,7 +72,7 @@ internal sealed record Call(HttpMethod Method, string Path)
     internal static Call EndLease<T>(string path, T body) => Idempotent(path, body) with { EndsLease = true, ServesLease = true };
 
     /// <summary>Returns the retry that withdraws this call: with the same idempotency key and no wait, it ends the wait at the service.</summary>
-    internal Call ToWithdrawal() => this with { Wait = TimeSpan.Zero, ServesLease = true };
+    internal Call ToWithdrawal() => this with { Wait = TimeSpan.Zero, ServesLease = true, CalledAt = null };
 
     /// <param name="instance">The base URL.</param>
     /// <param name="onSending">Called when a write begins to be sent.</param>

@@ -16,12 +16,14 @@ namespace LockService.Client.Calls;
 internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
 {
     private const int MaxCalls = 64;
+    private const long NoOutage = long.MaxValue;
 
     private readonly ConcurrencyLimiter _ordinary = CreateLimiter();
     private readonly ConcurrencyLimiter _forLeases = CreateLimiter();
     private readonly ConcurrencyLimiter _firstTries = CreateLimiter();
     private readonly ConcurrencyLimiter _lastTries = CreateLimiter();
     private long _respondedAt = long.MinValue;
+    private long _outageStartedAt = NoOutage;
     private volatile Problem? _lastFailure;
 
     /// <summary>The error of a call that did not get its turn.</summary>
@@ -36,10 +38,16 @@ internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
     internal void RecordResponse()
     {
         Volatile.Write(ref _respondedAt, clock.GetTimestamp());
+        Volatile.Write(ref _outageStartedAt, NoOutage);
         _lastFailure = null;
     }
 
-    internal void RecordFailure(Problem problem) => _lastFailure = problem;
+    /// <summary>Records a failed attempt. The outage lasts until the next <see cref="RecordResponse"/>.</summary>
+    internal void RecordFailure(Problem problem)
+    {
+        Interlocked.CompareExchange(ref _outageStartedAt, clock.GetTimestamp(), NoOutage);
+        _lastFailure = problem;
+    }
 
     /// <summary>Waits for a call's turn.</summary>
     /// <returns>Null if the service has not responded for the retry timeout.</returns>
@@ -56,22 +64,24 @@ internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
         };
         if (limiter is null)
         {
-            return new Turn(Slot: null, retryTimeout);
+            return new Turn(Slot: null, retryTimeout - TimeInOutage(call));
         }
 
         if (limiter.AttemptAcquire() is { IsAcquired: true } free)
         {
-            return new Turn(free, retryTimeout);
+            return new Turn(free, retryTimeout - TimeInOutage(call));
         }
 
         long queuedAt = clock.GetTimestamp();
-        var deadline = new Deadline(clock, () => retryTimeout - clock.GetElapsedTime(Math.Max(queuedAt, Volatile.Read(ref _respondedAt))));
+        var deadline = new Deadline(clock, () => retryTimeout - Durations.Max(TimeWithoutResponse(), TimeInOutage(call)));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken,
             call.ServesLease ? CancellationToken.None : closed
         );
         RateLimitLease? slot = await AcquireAsync(limiter, deadline, stop.Token).ConfigureAwait(false);
         return slot is null ? null : new Turn(slot, deadline.Remaining);
+
+        TimeSpan TimeWithoutResponse() => clock.GetElapsedTime(Math.Max(queuedAt, Volatile.Read(ref _respondedAt)));
     }
 
     /// <summary>Waits for the slot of a first try. The caller takes it beforehand, because the try may have become needless by then.</summary>
@@ -79,6 +89,18 @@ internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
     /// <exception cref="CancelledInQueueException">The token was cancelled.</exception>
     internal Task<RateLimitLease?> EnterFirstTryAsync(Deadline deadline, CancellationToken cancellationToken) =>
         AcquireAsync(_firstTries, deadline, cancellationToken);
+
+    /// <summary>How long a waiting call has been queued in the current outage. Zero for other calls.</summary>
+    private TimeSpan TimeInOutage(Call call)
+    {
+        long startedAt = Volatile.Read(ref _outageStartedAt);
+        if (startedAt == NoOutage || call.CalledAt is not { } calledAt)
+        {
+            return TimeSpan.Zero;
+        }
+
+        return clock.GetElapsedTime(Math.Max(calledAt, startedAt));
+    }
 
     private static async Task<RateLimitLease?> AcquireAsync(
         ConcurrencyLimiter limiter,

@@ -218,7 +218,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
         Call CreateCall(TimeSpan part)
         {
-            lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part) with { IsDuplicateHarmless = true };
+            lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part) with
+            {
+                IsDuplicateHarmless = true,
+                CalledAt = start,
+            };
             return lastCall;
         }
     }

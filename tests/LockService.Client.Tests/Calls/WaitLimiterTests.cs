@@ -89,6 +89,21 @@ public sealed class WaitLimiterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Last_try_is_not_retried_if_the_call_was_queued_in_an_outage_for_its_retry_timeout()
+    {
+        _acquire = (request, _) =>
+            Task.FromResult(FakeService.Error(HttpStatusCode.ServiceUnavailable, "store-unavailable", request.IsTry ? 1000 : 300_000));
+        StartWaits(128, _ => "busy");
+        Task call = _client.Locks.AcquireAsync("busy", s_patient with { Wait = TimeSpan.FromMinutes(1) });
+
+        _client.Clock.Advance(TimeSpan.FromMinutes(1));
+
+        await Eventually.TrueAsync("the call fails", () => call.IsFaulted);
+        Assert.Single(_requests, request => request.IsTry);
+        _acquire = (_, _) => RejectAtEndAsync();
+    }
+
+    [Fact]
     public async Task Cancellations_that_race_with_admissions_leak_no_open_wait_and_no_slot()
     {
         using var responses = new SemaphoreSlim(0);

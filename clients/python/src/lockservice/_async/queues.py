@@ -224,7 +224,11 @@ class AsyncQueue(AsyncResource):
             raise LeaseLost({**rejection.problem, "detail": self._describe_loss(lost)}) from None
         finally:
             for message in lost:
-                message._state.log_loss()
+                # The service also reports a message as lost if an earlier call has settled it.
+                if not message._is_settled and not message._state.is_released:
+                    message._state.log_loss()
+        for message in messages:
+            message._is_settled = True
         return lost
 
     def _describe_loss(self, messages: Sequence[Message]) -> str:

@@ -32,6 +32,9 @@ class WaitingCall:
     """Returns false for a response body that reports the same, such as an empty list of messages."""
     on_abandoned: OnAbandoned | None = None
 
+    def started_at(self, time: float) -> WaitingCall:
+        return replace(self, build=lambda seconds: replace(self.build(seconds), called_at=time))
+
     def is_satisfied_by(self, response: Response) -> bool:
         return self.is_final is None or self.is_final(response.json())
 
@@ -53,6 +56,7 @@ class AsyncWaits:
         """Waits for up to ``wait`` seconds from now, through outages, in as many requests as that takes."""
         if not wait or call.kind is WaitKind.STANDING:
             return await self._wait_at_service(call, wait)
+        call = call.started_at(now())
         response = await self._send_in_turn(call, wait)
         if response is not None:
             return response

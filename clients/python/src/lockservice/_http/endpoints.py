@@ -14,6 +14,7 @@ import httpx
 from .._clock import now
 from ..errors import ServiceError, is_instance_failure, is_out_of_files
 from .credentials import Credentials
+from .outage import Outage
 
 _AVOIDED_FOR = 60.0
 """The seconds for which the resources of a failed endpoint go to the other endpoints."""
@@ -50,6 +51,7 @@ class Endpoints:
             raise ValueError("The list of service URLs is empty.")
         self.all = list(endpoints)
         self.credentials = credentials
+        self.outage = Outage()
         self._due: dict[object, tuple[Endpoint, float]] = {}
         """The renewals in flight, and the times from which they count as failures."""
 

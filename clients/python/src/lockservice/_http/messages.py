@@ -31,6 +31,8 @@ class Request:
     """The seconds for which the call may wait at the service. This can be more than ``MAX_WAIT``."""
     min_retry_time: float = 0
     """For a try that precedes a wait, the seconds for which that wait would be retried."""
+    called_at: float = math.inf
+    """For a waiting call, when it entered the client's queues."""
     cutoff: Callable[[], float] | None = None
     """Returns a time at which retries end even if the retry timeout has not elapsed. It may change between attempts."""
     route: str = ""

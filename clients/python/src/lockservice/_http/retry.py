@@ -17,6 +17,7 @@ from ..errors import (
     is_store_full,
 )
 from .messages import MAX_WAIT, Request
+from .outage import Outage
 
 _log = logging.getLogger("lockservice")
 
@@ -47,15 +48,17 @@ class Retry:
     retried only while the service still knows the key of every attempt that may have been applied.
     """
 
-    def __init__(self, request: Request, timeout: float, instances: int) -> None:
+    def __init__(self, request: Request, timeout: float, instances: int, outage: Outage) -> None:
         self._request = request
         self._instances = instances
+        self._outage = outage
+        self._timeout = timeout
         self._attempts = 0
         self._instance_failures = 0
         self._sent_at = now()
         self._key_expires_at = math.inf
         self._wait_ends_at = self._sent_at + request.wait
-        self._timeout_at = self._sent_at + max(timeout, request.min_retry_time)
+        self._timeout_at = self._timeout_from(self._sent_at)
         self._backoff = _FIRST_BACKOFF
         self._next_log_at = 0.0
         self._failure: ServiceError | None = None
@@ -77,7 +80,7 @@ class Retry:
 
     def leave_queue(self, responded_at: float, failure: ServiceError | None) -> None:
         """Restarts the timeout of a call that was queued. In an outage, it counts from the last good response."""
-        self._timeout_at += max(0, (responded_at if failure else now()) - self._sent_at)
+        self._timeout_at = self._timeout_from(max(self._sent_at, responded_at) if failure else now())
         if failure and now() >= self._deadline:
             detail = f"Nothing was sent, because the calls ahead of this one failed. {failure.problem.get('detail')}"
             raise Unavailable({"code": "unreachable", "detail": detail})
@@ -141,6 +144,11 @@ class Retry:
             level, self._next_log_at = logging.WARNING, now() + LOG_INTERVAL
         _log.log(level, "%r failed, retrying: %s", self._request, error)
         return delay
+
+    def _timeout_from(self, start: float) -> float:
+        """Returns when the timeout ends. It starts earlier for a waiting call that was queued during this outage."""
+        queued_in_outage_at = max(self._request.called_at, self._outage.started_at)
+        return max(min(start, queued_in_outage_at) + self._timeout, start + self._request.min_retry_time)
 
     def _record(self, error: ServiceError) -> ServiceError:
         self._failure = self._classify(error)

@@ -44,6 +44,7 @@ class _BaseTransport:
         self.retry_timeout = retry_timeout
         self._endpoints = endpoints
         self._credentials = endpoints.credentials
+        self._outage = endpoints.outage
         self.closed = CancelToken()
         self._calls = CallLimit(MAX_CALLS)
         self._holder_calls = CallLimit(MAX_CALLS)
@@ -61,12 +62,14 @@ class _BaseTransport:
     ) -> Iterator[Retry]:
         """Surrounds a call, and makes it leave its limit at the end."""
         check_open(self.closed)
-        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all))
+        retry = Retry(
+            request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all), self._outage
+        )
         try:
             yield retry
         except BaseException:
             if on_abandoned and retry.may_have_been_applied:
-                on_abandoned(request)
+                on_abandoned(replace(request, called_at=math.inf))  # The undo has a timeout of its own.
             raise
         finally:
             limit.leave(wake)
@@ -170,9 +173,14 @@ class Transport(_BaseTransport):
 
     def _exchange(self, request: Request, credential: Credential, timeout: float, retry: Retry | None) -> Response:
         sent_at = now()
-        with self._attempt(request) as endpoint, self._connection(endpoint, credential) as connection:
+        with (
+            self._outage.observing(),
+            self._attempt(request) as endpoint,
+            self._connection(endpoint, credential) as connection,
+        ):
             with self._probes.after_cancellation(connection):
                 response = connection.open(request.with_token(credential.token), timeout)
+            self._outage.on_response_head(response.status_code)
             body = bytearray()
             for chunk in response.iter_bytes():
                 if retry and _has_heartbeats(response):
@@ -299,6 +307,7 @@ class AsyncTransport(_BaseTransport):
         async def exchange(connection: AsyncConnection) -> Response:
             async with self._recycling(connection):
                 response = await connection.open(request.with_token(credential.token), timeout)
+                self._outage.on_response_head(response.status_code)
                 body = bytearray()
                 async for chunk in response.aiter_bytes():
                     if _has_heartbeats(response):
@@ -307,7 +316,7 @@ class AsyncTransport(_BaseTransport):
             return _result(endpoint, response, bytes(body), sent_at)
 
         sent_at = now()
-        with self._attempt(request) as endpoint:
+        with self._outage.observing(), self._attempt(request) as endpoint:
             while (idle := self._take_idle(endpoint)) and not idle.is_current(credential.tls):
                 await idle.close()
             connection = idle or AsyncConnection(endpoint, credential.tls)

@@ -48,6 +48,7 @@ class Message:
         # Replaced on delivery. A message that a test constructs never expires.
         self._state = LeaseState(self.lease_id, 0, 0, float("inf"))
         self._is_started = False
+        self._is_settled = False
 
     @property
     def lost(self) -> threading.Event:
