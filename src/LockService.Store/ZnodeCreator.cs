@@ -55,7 +55,7 @@ internal static class ZnodeCreator
 
     /// <summary>
     /// Like <see cref="EnsureAsync"/>, for a persistent znode whose parent can be deleted and re-created (see
-    /// <see cref="Commit.AtomicWrite.CreateListed"/>).
+    /// <see cref="Commit.AtomicWrite.CreateReplaySafe"/>).
     /// </summary>
     /// <returns>False if the znode exists or ZooKeeper rejected it.</returns>
     internal static async Task<bool> TryCreateListedAsync(

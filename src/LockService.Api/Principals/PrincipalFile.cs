@@ -51,8 +51,9 @@ internal sealed record PrincipalFile
         var credentials = new HashSet<string>(StringComparer.Ordinal);
         foreach (Principal principal in Principals)
         {
+            bool isNewName = names.Add(principal.Name);
             Require(
-                CallerIdentity.IsName(principal.Name) && names.Add(principal.Name),
+                CallerIdentity.IsName(principal.Name) && isNewName,
                 principal,
                 "the name must be unique and have 1 to 200 characters, without control characters."
             );
@@ -60,12 +61,14 @@ internal sealed record PrincipalFile
             foreach (PrincipalKey key in principal.Keys)
             {
                 Require(key.Hash is not null, principal, $"sha256 of key '{key.Id}' must be a SHA-256 hash of 64 hexadecimal digits.");
-                Require(key.Id.Length > 0 && credentials.Add(key.Id), principal, $"the key id '{key.Id}' is used twice, or empty.");
+                bool isNewId = credentials.Add(key.Id);
+                Require(key.Id.Length > 0 && isNewId, principal, $"the key id '{key.Id}' is used twice, or empty.");
             }
 
             foreach (string subject in principal.Certificates)
             {
-                Require(subject.Length > 0 && credentials.Add(subject), principal, $"the certificate '{subject}' is used twice, or empty.");
+                bool isNewSubject = credentials.Add(subject);
+                Require(subject.Length > 0 && isNewSubject, principal, $"the certificate '{subject}' is used twice, or empty.");
             }
 
             foreach (string permission in principal.Permissions)

@@ -48,7 +48,7 @@ internal sealed class BoundContender(string binding, string prefix, string? cont
     /// ends, so that those clients wait for the delay too.
     /// </summary>
     internal override void PassTo(AtomicWrite write, string delay) =>
-        write.CreateListed(BindingOf(delay, LeaseResource.ParentOf(prefix)), Encoding.UTF8.GetBytes(prefix));
+        write.CreateReplaySafe(BindingOf(delay, LeaseResource.ParentOf(prefix)), Encoding.UTF8.GetBytes(prefix));
 
     private static string NameOf(string path) => path[(path.LastIndexOf('/') + 1)..];
 }

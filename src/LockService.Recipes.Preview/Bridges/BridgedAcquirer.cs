@@ -51,7 +51,7 @@ internal sealed class BridgedAcquirer(
 
     private async Task<AcquireResult> AcquireAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
-        IdempotencyRecord? record = request.Record;
+        IdempotencyRecord? record = request.IdempotencyRecord;
         request = request.AsProvisional(options.SessionTimeout);
         AcquireResult result = await acquirer.AcquireAsync(request, cancellationToken);
         if (result is not AcquireResult.Granted(var grant))

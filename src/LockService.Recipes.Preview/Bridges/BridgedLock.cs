@@ -59,7 +59,7 @@ internal sealed class BridgedLock(
         {
             // Skip the quota check: the lease has already passed it, and these znodes belong to the lease.
             AtomicWrite write = new AtomicWrite(_path) { IsExempt = true }
-                .CreateListed(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"))
+                .CreateReplaySafe(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"))
                 .Create($"{_path}/{contender}", Encoding.UTF8.GetBytes(owner), CreateMode.PersistentSequential);
             CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
             if (result.Committed)
@@ -176,7 +176,7 @@ internal sealed class BridgedLock(
 
     /// <summary>
     /// Deletes a contender and creates it again in one transaction, which keeps its position. The lock's directory is a container that
-    /// ZooKeeper deletes whenever it is empty, so its children need the workaround of <see cref="AtomicWrite.CreateListed"/>. For a
+    /// ZooKeeper deletes whenever it is empty, so its children need the workaround of <see cref="AtomicWrite.CreateReplaySafe"/>. For a
     /// sequential znode that takes a second transaction, because its name is not known in the first.
     /// </summary>
     /// <returns>False if the contender no longer exists, because the lease has ended.</returns>

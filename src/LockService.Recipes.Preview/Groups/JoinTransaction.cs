@@ -110,7 +110,7 @@ internal sealed class JoinTransaction(
         }
         else
         {
-            write.CreateListed(_memberPath, memberData);
+            write.CreateReplaySafe(_memberPath, memberData);
         }
 
         if (_snapshot.OldLease is { } oldLease)
@@ -120,7 +120,7 @@ internal sealed class JoinTransaction(
             RevocationNotice.AddNotice(write, group.Root, _snapshot.OldToken);
         }
 
-        write.CreateListed(Lease.Path, leaseRecord.ToBytes());
+        write.CreateReplaySafe(Lease.Path, leaseRecord.ToBytes());
         SentAt = clock.GetTimestamp();
     }
 

@@ -54,6 +54,7 @@ internal static class CounterFormat
     /// <summary>Hides an expired counter from every change and every transaction.</summary>
     private sealed class ExpiryPolicy(SharedClock sharedClock) : ChildlessDocumentPolicy<StoredCounter?>(QuotaClass.Data)
     {
-        public override StoredCounter? Refresh(StoredCounter? content) => content?.IsExpired(sharedClock.Now) == true ? null : content;
+        public override StoredCounter? ApplyLocalState(StoredCounter? content) =>
+            content?.IsExpired(sharedClock.Now) == true ? null : content;
     }
 }

@@ -139,7 +139,7 @@ internal sealed class ElectionRecipe(
                     return null;
                 }
 
-                (bool isChanged, _) = await leaseStore.ChangeAsync(
+                (bool isChanged, _) = await leaseStore.ChangeAndGrantAsync(
                     parsedId.Resource,
                     document => document.HolderOf(parsedId.Node) is null ? (false, document) : (true, document with { Value = text }),
                     deadline,

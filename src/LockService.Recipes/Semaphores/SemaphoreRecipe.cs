@@ -78,7 +78,7 @@ internal sealed class SemaphoreRecipe(
             async (record, deadline) =>
             {
                 var limit = new PermitLimit(permits, IsSet: true) { Account = StoreAccount.CurrentId };
-                (bool isSet, LeaseChange change) = await leaseStore.ChangeAsync(
+                (bool isSet, LeaseChange change) = await leaseStore.ChangeAndGrantAsync(
                     resource,
                     document => Holds(condition, document) ? (true, document.SetLimit(limit)) : (false, document),
                     deadline,

@@ -122,7 +122,7 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// that znode. The child then exists but is missing from the parent's children, so the next snapshot omits it, and the next restart
     /// loses it. The extra deletion forces the replay to create it.
     /// </remarks>
-    internal AtomicWrite CreateListed(string path, ReadOnlyMemory<byte> data) =>
+    internal AtomicWrite CreateReplaySafe(string path, ReadOnlyMemory<byte> data) =>
         Create(path, default, CreateMode.Persistent).Delete(path, -1).Create(path, data, CreateMode.Persistent);
 
     /// <summary>Adds the deletion of a znode. Version -1 (any version) is safe only for paths that are never reused.</summary>

@@ -43,7 +43,7 @@ internal class ChildlessDocumentPolicy<T>(QuotaClass updateClass) : IDocumentPol
         Deadline deadline
     ) => Task.FromResult(false);
 
-    public virtual T Refresh(T content) => content;
+    public virtual T ApplyLocalState(T content) => content;
 
     public T PrepareWrite(T content) => content;
 

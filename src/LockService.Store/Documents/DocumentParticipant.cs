@@ -144,7 +144,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     private void Load(DocumentNode<T> document)
     {
         _read = document;
-        Current = document with { Content = format.Policy.Refresh(document.Content) };
+        Current = document with { Content = format.Policy.ApplyLocalState(document.Content) };
         _isUsed = false;
         _isChanged = false;
     }

@@ -166,7 +166,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     private Proposal Decide(Basis basis)
     {
         var changes = new List<DocumentChange<T>>();
-        DocumentNode<T> document = basis.Document with { Content = format.Policy.Refresh(basis.Document.Content) };
+        DocumentNode<T> document = basis.Document with { Content = format.Policy.ApplyLocalState(basis.Document.Content) };
         foreach (DocumentChange<T> change in CurrentBatch)
         {
             if (change.IsIsolated && changes.Count > 0)
@@ -481,7 +481,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         /// <summary>False if every change was rejected.</summary>
         internal bool IsEffective => Changes.Exists(static change => change.IsEffective);
 
-        /// <summary>Whether the content has gone without a change, in <see cref="IDocumentPolicy{T}.Refresh"/>.</summary>
+        /// <summary>Whether the content has gone without a change, in <see cref="IDocumentPolicy{T}.ApplyLocalState"/>.</summary>
         internal bool HasExpired => Before.Content is not null && After is null && !IsEffective;
     }
 

@@ -13,7 +13,7 @@ internal interface IDocumentPolicy<T>
     /// Updates stored content with what only this instance knows, before a change is decided. For a lock, for example, it removes the
     /// waiters of instances that are known to be dead. It turns an expired counter into a missing one.
     /// </summary>
-    T Refresh(T content);
+    T ApplyLocalState(T content);
 
     /// <summary>Completes the decided content just before it is written.</summary>
     T PrepareWrite(T content);

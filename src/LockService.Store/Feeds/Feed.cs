@@ -237,7 +237,7 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
         IReadOnlyDictionary<string, NodeData> nodes = await ReadAsync(client, reads, names);
         for (int i = 0; i < reports.Count; i++)
         {
-            // AtomicWrite.CreateListed creates a znode, deletes it and creates it again in one transaction. Only the last creation is a
+            // AtomicWrite.CreateReplaySafe creates a znode, deletes it and creates it again in one transaction. Only the last creation is a
             // real change, so skip the first one, and skip a deletion if a later event in this batch creates the same path.
             if (IsCreatedTwice(reports, i))
             {

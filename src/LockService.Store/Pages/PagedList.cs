@@ -137,7 +137,7 @@ internal sealed class PagedList<T>(JsonTypeInfo<StoredPage<T>> json, Func<T, int
         foreach (PageEntry<T>[] page in created)
         {
             var content = new StoredPage<T>(Array.ConvertAll(page, static entry => entry.Position), ItemsOf(page));
-            write.CreateListed(new PageName(after!.Id, NumberOf(page)).PathIn(document), StoredJson.Serialize(content, json));
+            write.CreateReplaySafe(new PageName(after!.Id, NumberOf(page)).PathIn(document), StoredJson.Serialize(content, json));
         }
     }
 

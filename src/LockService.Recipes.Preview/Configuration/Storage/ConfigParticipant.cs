@@ -176,10 +176,10 @@ internal sealed class ConfigParticipant(
 
         if (boundTo is not null && !(_isBound && _before!.Newest.BoundTo == boundTo))
         {
-            write.CreateListed(BindingOf(boundTo), Encoding.UTF8.GetBytes(NewSlot ?? ""));
+            write.CreateReplaySafe(BindingOf(boundTo), Encoding.UTF8.GetBytes(NewSlot ?? ""));
             if (NewSlot is not null)
             {
-                write.CreateListed($"{boundTo}/{NewSlot}", default);
+                write.CreateReplaySafe($"{boundTo}/{NewSlot}", default);
             }
         }
 

@@ -12,6 +12,9 @@ namespace LockService.Recipes.Leases.Model;
 /// <param name="Mode">Exclusive or shared.</param>
 internal sealed record Holder(string Node, string Owner, LockMode Mode) : StoredRecord
 {
+    /// <summary>The <see cref="Token"/> that the granting write stores.</summary>
+    internal const long UnassignedToken = 0;
+
     private const string DelayPrefix = "delay-";
 
     /// <summary>The number of semaphore permits that the lease holds; 0 for other kinds.</summary>
@@ -49,7 +52,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>The waiter to which the pending write grants this lease; null for an existing holder.</summary>
     [JsonIgnore]
-    internal Waiter? GrantedTo { get; init; }
+    internal Waiter? PendingGrant { get; init; }
 
     /// <summary>The content of the znode that the pending write creates for a lock delay.</summary>
     [JsonIgnore]
@@ -57,7 +60,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>Whether the pending write adds this entry, so that its commit will still change it.</summary>
     [JsonIgnore]
-    internal bool IsPending => Token == 0 || GrantedTo is not null || Record is not null;
+    internal bool IsPending => Token == UnassignedToken || PendingGrant is not null || Record is not null;
 
     /// <summary>The approximate size in the document's znode.</summary>
     [JsonIgnore]
@@ -74,7 +77,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             TtlMs = waiter.Lease.TtlMs,
             DelayMs = waiter.Lease.DelayMs,
             Account = waiter.Lease.DelayMs > 0 ? waiter.Lease.Account : null,
-            GrantedTo = waiter,
+            PendingGrant = waiter,
         };
 
     /// <summary>

@@ -6,6 +6,8 @@ namespace LockService.Recipes.Leases.Model;
 /// <param name="Version">The expected version of the lease's znode, or -1 for any.</param>
 internal sealed record HolderRemoval(string Node, LeaseEventType? Reason = null, int Version = -1)
 {
+    internal bool IsReleaseByHolder => Reason is null;
+
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }
 

@@ -119,7 +119,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// <summary>Whether the pending write grants a lease although the holders would then exclude each other.</summary>
     [JsonIgnore]
     internal bool GrantsConflictingLease =>
-        Array.Exists(Holders, holder => holder.GrantedTo is not null)
+        Array.Exists(Holders, holder => holder.PendingGrant is not null)
         && Array.Exists(Holders, holder => holder is { IsDelay: false, Permits: 0, Mode: LockMode.Exclusive })
         && Holders.Count(holder => !holder.IsDelay) > 1;
 
@@ -133,8 +133,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     {
         get
         {
-            Holder[] granted = Array.FindAll(Holders, static holder => holder.GrantedTo is not null);
-            return granted.Length >= MaxGrants || granted.Sum(static holder => holder.GrantedTo!.Bytes) >= MaxSideEffectBytes;
+            Holder[] granted = Array.FindAll(Holders, static holder => holder.PendingGrant is not null);
+            return granted.Length >= MaxGrants || granted.Sum(static holder => holder.PendingGrant!.Bytes) >= MaxSideEffectBytes;
         }
     }
 
@@ -226,7 +226,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// </summary>
     internal LeaseDocument AddWaiter(Waiter newcomer)
     {
-        if (newcomer.Key is not null && Array.Exists(Holders, holder => holder.GrantedTo?.HasSameKeyAs(newcomer) == true))
+        if (newcomer.Key is not null && Array.Exists(Holders, holder => holder.PendingGrant?.HasSameKeyAs(newcomer) == true))
         {
             // The same write grants the original request and creates its idempotency record, so the retry will replay that record.
             return this with { Dropped = [.. Dropped, newcomer.Node] };
@@ -371,8 +371,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
             return holder with
             {
-                Token = holder.Token == 0 ? zxid : holder.Token,
-                GrantedTo = null,
+                Token = holder.Token == Holder.UnassignedToken ? zxid : holder.Token,
+                PendingGrant = null,
                 Record = null,
             };
         }

@@ -17,8 +17,8 @@ internal sealed record LeaseRequest
     )
     {
         Options = options;
-        Record = record;
-        Key = record?.Defer();
+        IdempotencyRecord = record;
+        DeferredRecord = record?.Defer();
         LeaseId = new LeaseId(resource, LeaseId.NewNodeName(resource.Kind));
         ArrivedAt = arrivedAt;
         Template = new LeaseRecord
@@ -51,14 +51,14 @@ internal sealed record LeaseRequest
 
     internal AcquireOptions Options { get; }
 
-    internal IdempotencyRecord? Record { get; private init; }
+    internal IdempotencyRecord? IdempotencyRecord { get; private init; }
 
     /// <summary>The timestamp of the request's arrival, which precedes any grant.</summary>
     internal long ArrivedAt { get; }
 
     internal bool MayWait => Options.Wait > TimeSpan.Zero;
 
-    private DeferredRecord? Key { get; init; }
+    private DeferredRecord? DeferredRecord { get; init; }
 
     internal TimeSpan RemainingWait(TimeProvider clock) => Options.Wait - clock.GetElapsedTime(ArrivedAt);
 
@@ -68,8 +68,8 @@ internal sealed record LeaseRequest
     internal LeaseRequest AsProvisional(TimeSpan maxTtl) =>
         this with
         {
-            Record = null,
-            Key = null,
+            IdempotencyRecord = null,
+            DeferredRecord = null,
             Template = Template with { TtlMs = Math.Min(Template.TtlMs, (long)maxTtl.TotalMilliseconds) },
         };
 
@@ -80,6 +80,6 @@ internal sealed record LeaseRequest
             Node = Node,
             Session = session,
             Lease = Template,
-            Key = Key,
+            Key = DeferredRecord,
         };
 }

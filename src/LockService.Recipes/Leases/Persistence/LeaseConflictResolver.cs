@@ -100,7 +100,7 @@ internal sealed class LeaseConflictResolver(
     /// </remarks>
     private async Task DropDuplicatesAsync(LeaseDocument before, LeaseDocument after, string failed, Deadline deadline)
     {
-        Waiter[] keyed = [.. after.Holders.Select(holder => holder.GrantedTo).Concat(after.Waiters).OfType<Waiter>().Where(HasKey)];
+        Waiter[] keyed = [.. after.Holders.Select(holder => holder.PendingGrant).Concat(after.Waiters).OfType<Waiter>().Where(HasKey)];
         if (Array.Find(keyed, request => RecordOf(request) == failed) is { } duplicate)
         {
             Drop(duplicate);

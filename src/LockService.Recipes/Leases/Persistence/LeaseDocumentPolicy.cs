@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
 /// Stores a <see cref="LeaseDocument"/> in a znode whose children are its leases (<see cref="LeaseWriteBuilder"/>), and
-/// completes it with what a pure decision cannot know. <see cref="Refresh"/> removes the waiters that this
+/// completes it with what a pure decision cannot know. <see cref="ApplyLocalState"/> removes the waiters that this
 /// instance knows to be dead, and updates which of its own waiters are paused. <see cref="PrepareWrite"/> adds the grant times, the quota
 /// account and the <see cref="PlaceholderZnode"/>. Thread-safe.
 /// </summary>
@@ -41,7 +41,7 @@ internal sealed class LeaseDocumentPolicy(
 
     public bool HasNode(LeaseDocument? content) => content is { IsVacant: false } or { Pages.HasEmptyPages: true };
 
-    public LeaseDocument? Refresh(LeaseDocument? content)
+    public LeaseDocument? ApplyLocalState(LeaseDocument? content)
     {
         if (content is null || content.Waiters.Length == 0)
         {
@@ -74,20 +74,20 @@ internal sealed class LeaseDocumentPolicy(
         }
 
         DateTimeOffset now = clock.GetUtcNow();
-        if (content.Holders.Any(holder => holder.GrantedTo is not null))
+        if (content.Holders.Any(holder => holder.PendingGrant is not null))
         {
             content = content with
             {
                 // Copy a new leader's value into the document. A reader reads the document first and the lease's znode second, and would
                 // have no value to report if the lease ended in between.
-                Value = content.Value ?? content.Holders[^1].GrantedTo?.Lease.Value,
+                Value = content.Value ?? content.Holders[^1].PendingGrant?.Lease.Value,
                 Holders = [.. content.Holders.Select(holder => WithGrantTimes(holder, now))],
             };
         }
 
         string? account = content.Limit?.Account
             ?? content.Waiters.LastOrDefault()?.Lease.Account
-            ?? content.Holders.LastOrDefault()?.GrantedTo?.Lease.Account
+            ?? content.Holders.LastOrDefault()?.PendingGrant?.Lease.Account
             ?? content.Account;
         if (account != content.Account)
         {
@@ -196,7 +196,7 @@ internal sealed class LeaseDocumentPolicy(
 
     private Holder WithGrantTimes(Holder holder, DateTimeOffset now)
     {
-        if (holder.GrantedTo is not { } grant)
+        if (holder.PendingGrant is not { } grant)
         {
             return holder;
         }
@@ -206,7 +206,7 @@ internal sealed class LeaseDocumentPolicy(
         return holder with
         {
             SinceMs = now.ToUnixTimeMilliseconds(),
-            GrantedTo = grant with { Lease = lease, SentAt = clock.GetTimestamp() },
+            PendingGrant = grant with { Lease = lease, SentAt = clock.GetTimestamp() },
         };
     }
 }

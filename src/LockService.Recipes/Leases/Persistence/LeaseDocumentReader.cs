@@ -40,7 +40,7 @@ internal sealed class LeaseDocumentReader(
     internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken)
     {
         DocumentNode<LeaseDocument?> stored = await Documents.GetAsync(name, cancellationToken);
-        return policy.Refresh(stored.Content) ?? LeaseDocument.Empty;
+        return policy.ApplyLocalState(stored.Content) ?? LeaseDocument.Empty;
     }
 
     /// <summary>

@@ -71,7 +71,7 @@ internal sealed partial class LeaseRepair(
             {
                 // Fail if the znode exists after all, and was only missing from the listing. Its holder could still renew it.
                 write.Create($"{path}/{child.Node}", default, CreateMode.Persistent).Delete($"{path}/{child.Node}", -1);
-                write.CreateListed($"{path}/{child.NewNode}", child.Record.ToBytes());
+                write.CreateReplaySafe($"{path}/{child.NewNode}", child.Record.ToBytes());
             }
 
             CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);

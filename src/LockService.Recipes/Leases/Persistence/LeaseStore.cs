@@ -40,12 +40,12 @@ internal sealed class LeaseStore
         Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
 
     /// <summary>Changes a document, for a decision that has no outcome besides the next document.</summary>
-    internal async Task<LeaseChange> ChangeAsync(
+    internal async Task<LeaseChange> ChangeAndGrantAsync(
         LeaseResource resource,
         Func<LeaseDocument, LeaseDocument> decide,
         Deadline deadline,
         CancellationToken withdrawal = default
-    ) => (await ChangeAsync<bool>(resource, document => (true, decide(document)), deadline, withdrawal: withdrawal)).Change;
+    ) => (await ChangeAndGrantAsync<bool>(resource, document => (true, decide(document)), deadline, withdrawal: withdrawal)).Change;
 
     /// <summary>Changes a document, and grants the leases that the change has unblocked in the same write.</summary>
     /// <param name="resource">The resource.</param>
@@ -66,7 +66,7 @@ internal sealed class LeaseStore
     /// <returns>The last decision, which is the one that was committed.</returns>
     /// <exception cref="StoreUnavailableException">The change was not applied.</exception>
     /// <exception cref="OutcomeUnknownException">The change may have been applied.</exception>
-    internal async Task<(TOutcome Outcome, LeaseChange Change)> ChangeAsync<TOutcome>(
+    internal async Task<(TOutcome Outcome, LeaseChange Change)> ChangeAndGrantAsync<TOutcome>(
         LeaseResource resource,
         Func<LeaseDocument, (TOutcome Outcome, LeaseDocument Next)> decide,
         Deadline deadline,

@@ -60,8 +60,8 @@ internal sealed class LeaseWriteBuilder(
         }
 
         // Creating the document, or deleting one of its children, already guards against a re-created document.
-        bool isProved = before is null || diff.Ended.Count > 0 || diff.RemovedPlaceholder is not null;
-        if (!isProved)
+        bool detectsRecreation = before is null || diff.Ended.Count > 0 || diff.RemovedPlaceholder is not null;
+        if (!detectsRecreation)
         {
             write.Check($"{path}/{old.Placeholder ?? old.Holders[0].Node}", -1);
         }
@@ -69,13 +69,13 @@ internal sealed class LeaseWriteBuilder(
         LeasePages.AddChangeTo(write, path, old, after);
         if (diff.NewPlaceholder is { } placeholder)
         {
-            write.CreateListed($"{path}/{placeholder}", PlaceholderZnode.RecordOf(placeholder, lifetime.Id).ToBytes());
+            write.CreateReplaySafe($"{path}/{placeholder}", PlaceholderZnode.RecordOf(placeholder, lifetime.Id).ToBytes());
         }
 
         foreach (Holder holder in diff.NewHolders)
         {
-            bool isNew = holder.GrantedTo is { } grant && IsNewRequest(grant, old);
-            string? account = (holder.GrantedTo?.Lease ?? holder.Record)?.Account;
+            bool isNew = holder.PendingGrant is { } grant && IsNewRequest(grant, old);
+            string? account = (holder.PendingGrant?.Lease ?? holder.Record)?.Account;
             using AtomicWrite.ChargeScope charge = write.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
             AddLease(write, path, holder);
         }
@@ -130,7 +130,7 @@ internal sealed class LeaseWriteBuilder(
 
         foreach (Holder holder in diff.NewHolders)
         {
-            if (holder.GrantedTo is { } grant && mailboxes.Find(holder.Node) is { } mailbox)
+            if (holder.PendingGrant is { } grant && mailboxes.Find(holder.Node) is { } mailbox)
             {
                 mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid), grant.SentAt);
             }
@@ -209,7 +209,7 @@ internal sealed class LeaseWriteBuilder(
         if (
             after.Value is { } value
             && !ReferenceEquals(value, before.Value)
-            && !Array.Exists(after.Holders, holder => holder.GrantedTo is not null)
+            && !Array.Exists(after.Holders, holder => holder.PendingGrant is not null)
         )
         {
             write.DeclareEmbedded(new QuotaCharge(write.Account, QuotaClass.Lease), value.Length, before.Value?.Length ?? 0);
@@ -219,13 +219,13 @@ internal sealed class LeaseWriteBuilder(
     private void AddLease(AtomicWrite write, string path, Holder holder)
     {
         string lease = $"{path}/{holder.Node}";
-        if (holder.GrantedTo is not { } grant)
+        if (holder.PendingGrant is not { } grant)
         {
-            write.CreateListed(lease, holder.Record!.ToBytes());
+            write.CreateReplaySafe(lease, holder.Record!.ToBytes());
             return;
         }
 
-        write.CreateListed(lease, grant.Lease.ToBytes());
+        write.CreateReplaySafe(lease, grant.Lease.ToBytes());
         grant.Key?.AddTo(write, options.Root, LeaseId.ToOutcome(LeaseId.Format(holder.Node, LeaseResource.NameOf(path))));
 
         bool waitsAtOtherInstance = mailboxes.Find(holder.Node) is null;

@@ -35,7 +35,7 @@ internal sealed class WaiterRecovery(
         LeaseDocument seen = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
         HashSet<string> deadSessions = [.. seen.Waiters.Select(waiter => waiter.Session)];
         deadSessions.ExceptWith(await liveness.ListAliveAsync(deadline));
-        await leaseStore.ChangeAsync(resource, document => Recover(document, deadSessions), deadline);
+        await leaseStore.ChangeAndGrantAsync(resource, document => Recover(document, deadSessions), deadline);
         foreach (
             string session in deadSessions.Intersect(seen.Waiters.Where(waiter => waiter.Key is not null).Select(waiter => waiter.Session))
         )
@@ -54,7 +54,7 @@ internal sealed class WaiterRecovery(
         if (!lifetime.Stopping.IsCancellationRequested)
         {
             cleanups.Run(() =>
-                leaseStore.ChangeAsync(
+                leaseStore.ChangeAndGrantAsync(
                     resource,
                     document => document.DropWaiters(waiter => waiter.Session == session),
                     pipelines.NewDeadline()

@@ -123,7 +123,7 @@ internal sealed partial class ForceRelease(
     /// <returns>The victims that were still holders.</returns>
     private async Task<Victim[]> EndAsync(LeaseResource resource, Victim[] victims, IdempotencyRecord? withRecord, Deadline deadline)
     {
-        return (await leaseStore.ChangeAsync(resource, Decide, deadline, withRecord)).Outcome;
+        return (await leaseStore.ChangeAndGrantAsync(resource, Decide, deadline, withRecord)).Outcome;
 
         (Victim[], LeaseDocument) Decide(LeaseDocument document)
         {

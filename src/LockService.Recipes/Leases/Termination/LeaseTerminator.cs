@@ -23,7 +23,7 @@ internal sealed class LeaseTerminator(
     public async Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null)
     {
         HolderRemoval last = removal;
-        (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(leaseId.Resource, Decide, deadline, record);
+        (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAndGrantAsync(leaseId.Resource, Decide, deadline, record);
         if (removal.Reason == LeaseEventType.Expired && change.Before.HolderOf(leaseId.Node) is null)
         {
             // Usually another instance has ended the lease first. But a znode that its document does not list would expire again and again.
@@ -51,7 +51,7 @@ internal sealed class LeaseTerminator(
     /// <summary>Adds the lock delay, if any, that follows a lease when it expires or is revoked.</summary>
     internal HolderRemoval WithDelay(LeaseDocument document, HolderRemoval removal)
     {
-        if (removal.Reason is null || document.HolderOf(removal.Node) is not { DelayMs: > 0 } holder)
+        if (removal.IsReleaseByHolder || document.HolderOf(removal.Node) is not { DelayMs: > 0 } holder)
         {
             return removal;
         }

@@ -137,7 +137,7 @@ internal sealed class Acquisition(
     /// </summary>
     private WaiterResponse ApplyEvent(WaiterEvent @event)
     {
-        bool isRetryable = request.Record is not null && request.Options.IsAnswered?.Invoke() != true;
+        bool isRetryable = request.IdempotencyRecord is not null && request.Options.IsAnswered?.Invoke() != true;
         WaiterTransition next = WaiterStateMachine.Next(_state, @event, isRetryable);
         _state = next.State;
         switch (next.Action)
@@ -266,7 +266,7 @@ internal sealed class Acquisition(
         }
         catch (StoreUnavailableException e) when (e.IsOvertaken && request.RemainingWait(clock) > TimeSpan.Zero)
         {
-            return WaiterEvent.Contended;
+            return WaiterEvent.Undecided;
         }
         catch (CoordinationException e) when (e is not OutcomeUnknownException)
         {
@@ -337,7 +337,7 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> AdmitAsync(string session, CancellationToken withdrawal)
     {
-        (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAsync(
+        (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAndGrantAsync(
             request.Resource,
             document => AdmissionRules.Decide(_mailbox, document, session),
             pipelines.NewDeadline(),
@@ -351,7 +351,7 @@ internal sealed class Acquisition(
     }
 
     private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) =>
-        leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
+        leaseStore.ChangeAndGrantAsync(request.Resource, change, pipelines.NewDeadline());
 
     /// <summary>
     /// Posts the lease to the waiter if <paramref name="seen"/> lists it. A document can show a grant by another instance before the watch
@@ -484,7 +484,7 @@ internal sealed class Acquisition(
         Invariant.Check(_mailbox.Grant is not null, "Only the event Granted leads to this state.");
         UndeliveredGrant grant = _mailbox.Grant;
         TrackExpiry(grant);
-        request.Record?.MarkCreated(grant.Content.Token);
+        request.IdempotencyRecord?.MarkCreated(grant.Content.Token);
         cancellationToken.ThrowIfCancellationRequested();
         LeaseRecord record = grant.Content.Record;
 

@@ -50,7 +50,7 @@ internal static class AdmissionRules
         {
             // One write grants at most MaxGrants leases, and earlier waiters have reached that limit. Commit only their grants, and decide
             // this request again in the next write.
-            return (WaiterEvent.Contended, document.GrantToNextWaiters());
+            return (WaiterEvent.Undecided, document.GrantToNextWaiters());
         }
 
         if (request.MayWait)
@@ -61,7 +61,7 @@ internal static class AdmissionRules
         if (IsNextAfterPauses(next, request.Node))
         {
             // A rejection would be false, because nothing holds the resource. Store further pauses, and decide again in the next write.
-            return (WaiterEvent.Contended, document.ForceWrite());
+            return (WaiterEvent.Undecided, document.ForceWrite());
         }
 
         // A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then be removed, or it could be

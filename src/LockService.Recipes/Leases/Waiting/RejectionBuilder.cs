@@ -61,7 +61,7 @@ internal sealed class RejectionBuilder(
             return conflict;
         }
 
-        if (request.Record is not { } record)
+        if (request.IdempotencyRecord is not { } record)
         {
             return new AcquireResult.Held(await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken));
         }
@@ -100,7 +100,7 @@ internal sealed class RejectionBuilder(
     /// <summary>Whether a duplicate of the request has succeeded and written the idempotency record.</summary>
     private async Task<bool> IsServedElsewhereAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
-        if (request.Record is not { } record)
+        if (request.IdempotencyRecord is not { } record)
         {
             return false;
         }

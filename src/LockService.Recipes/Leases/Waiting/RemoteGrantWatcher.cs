@@ -67,7 +67,7 @@ internal sealed class RemoteGrantWatcher(
                 string session = await liveness.GetOrCreateOwnIdAsync(deadline);
                 if (mailbox is { Grant: null, IsDropped: false })
                 {
-                    LeaseChange change = await leaseStore.ChangeAsync(
+                    LeaseChange change = await leaseStore.ChangeAndGrantAsync(
                         mailbox.Request.Resource,
                         current => Rebind(current, mailbox.Request.Node, session),
                         deadline,

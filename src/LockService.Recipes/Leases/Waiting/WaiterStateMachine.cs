@@ -42,7 +42,7 @@ internal static class WaiterStateMachine
         {
             (WaiterState.Joining, WaiterEvent.Granted) => new(WaiterState.Delivering),
             (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Action: WaiterBackgroundAction.TrackHolders),
-            (WaiterState.Joining, WaiterEvent.Contended) => new(WaiterState.Joining),
+            (WaiterState.Joining, WaiterEvent.Undecided) => new(WaiterState.Joining),
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
             (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
             (WaiterState.Joining, WaiterEvent.NotApplied) => new(WaiterState.Done, WaiterResponse.Failure),
@@ -70,9 +70,9 @@ internal static class WaiterStateMachine
 
             (WaiterState.Delivering, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Granted),
 
-            // These are the states before the response. In each of them, the waiter may still be listed, or hold the lease.
-            (<= WaiterState.Delivering, WaiterEvent.Failed) => Interrupt(WaiterResponse.OutcomeUnknown, isRetryable),
-            (<= WaiterState.Delivering, WaiterEvent.Disconnected) => Interrupt(WaiterResponse.Cancelled, isRetryable),
+            // Before the response, the waiter may still be listed, or hold the lease.
+            (_, WaiterEvent.Failed) when IsBeforeResponse(state) => Interrupt(WaiterResponse.OutcomeUnknown, isRetryable),
+            (_, WaiterEvent.Disconnected) when IsBeforeResponse(state) => Interrupt(WaiterResponse.Cancelled, isRetryable),
 
             (WaiterState.PausingForRetry, WaiterEvent.Completed) => new(WaiterState.AwaitingRetry),
 
@@ -92,6 +92,8 @@ internal static class WaiterStateMachine
                 $"Internal error: a waiter in state {state} received the event {@event}. Please report this bug."
             ),
         };
+
+    private static bool IsBeforeResponse(WaiterState state) => state <= WaiterState.Delivering;
 
     private static WaiterTransition CleanUp(WaiterResponse response, bool isRetryable) =>
         new(isRetryable ? WaiterState.CleaningUpRetryable : WaiterState.CleaningUpAbandoned, response);
@@ -164,7 +166,7 @@ internal enum WaiterEvent
     /// The request is still undecided and must be tried again: its write timed out behind concurrent writers, or earlier waiters used up
     /// the grants that one write allows.
     /// </summary>
-    Contended,
+    Undecided,
 
     /// <summary>The write has committed, or turned out to be unnecessary.</summary>
     Completed,

@@ -13,7 +13,8 @@ namespace LockService.Recipes.Queues.Storage;
 /// <remarks>
 /// The directories are not container znodes, which ZooKeeper would clean up by itself. ZooKeeper may delete an empty container at any time,
 /// so directories would often be re-created. A child of a just re-created parent can go missing from listings after a server restarts (see
-/// <see cref="AtomicWrite.CreateListed"/>). Instead, <c>QueueSweep</c> deletes a segment's directories once nothing can be added to them.
+/// <see cref="AtomicWrite.CreateReplaySafe"/>). Instead, <c>QueueSweep</c> deletes a segment's directories once nothing can be added to
+/// them.
 /// </remarks>
 internal sealed class QueueWriter(CommitPipelines pipelines, StoreClient store, BatchedReads reads)
 {

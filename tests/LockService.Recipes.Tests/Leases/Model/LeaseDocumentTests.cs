@@ -157,7 +157,9 @@ public sealed class LeaseDocumentTests
 
         // The queue lists the waiters in arrival order. A new holder must have arrived before every responsive waiter that is left.
         Assert.Equal(came.Where(node => after.Waiters.Any(waiter => waiter.Node == node)), after.Waiters.Select(waiter => waiter.Node));
-        foreach (Waiter granted in after.Holders.Where(holder => before.HolderOf(holder.Node) is null).Select(holder => holder.GrantedTo!))
+        foreach (
+            Waiter granted in after.Holders.Where(holder => before.HolderOf(holder.Node) is null).Select(holder => holder.PendingGrant!)
+        )
         {
             Assert.All(after.Waiters.Where(waiter => !waiter.IsPaused), waiter =>
                 Assert.True(came.IndexOf(waiter.Node) > came.IndexOf(granted.Node), "Somebody was overtaken.")

@@ -156,7 +156,7 @@ public sealed class LeaseDocumentPolicyTests(ZooKeeperFixture zooKeeper) : IClas
             };
 
             await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                store.ChangeAsync(
+                store.ChangeAndGrantAsync(
                     store.Of(LeaseKind.Lock)["l"],
                     document => document with { Holders = [.. document.Holders, Holder.Of(second)] },
                     instance.Get<CommitPipelines>().NewDeadline()

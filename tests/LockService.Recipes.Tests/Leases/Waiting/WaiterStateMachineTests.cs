@@ -197,7 +197,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             WaiterState.Joining =>
             [
                 .. WithFailures([.. granted, (WaiterEvent.Enqueued, Stored.Waiting)]),
-                .. Unchanged(WaiterEvent.Contended, WaiterEvent.Rejected, WaiterEvent.TooManyWaiters),
+                .. Unchanged(WaiterEvent.Undecided, WaiterEvent.Rejected, WaiterEvent.TooManyWaiters),
                 .. Unchanged(WaiterEvent.NotApplied, WaiterEvent.Dropped),
             ],
             WaiterState.Queued =>

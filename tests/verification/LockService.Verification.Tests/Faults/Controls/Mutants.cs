@@ -35,7 +35,14 @@ internal static class Mutants
             Name = "lock-without-aba-check",
             Guard = "A write requires a child from the state that it read, because a re-created znode repeats its versions (ABA).",
             Checker = "log",
-            Edits = [new(LeaseWriteBuilder, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
+            Edits =
+            [
+                new(
+                    LeaseWriteBuilder,
+                    "        if (!detectsRecreation)\n",
+                    "        if (!detectsRecreation && old.Holders.Length > 1_000)\n"
+                ),
+            ],
         },
         new()
         {
