@@ -39,21 +39,28 @@ internal sealed class IndexedSegment
     }
 
     /// <summary>Records that a message's znode in a folder was created or deleted.</summary>
+    /// <remarks>
+    /// A change of a ready message can delete its marker and create the same marker again. A search between these two events must still
+    /// find the message, or the next message of its group would overtake it. So a marker is kept until the event that shows the new state:
+    /// the creation of a marker, or the deletion of the delivery record.
+    /// </remarks>
     internal void Apply(QueueFolder folder, MessageName name, bool exists)
     {
+        bool isMarker = folder is not (QueueFolder.Messages or QueueFolder.Deliveries);
+        bool showsNewState = isMarker ? exists : !exists;
+        if (showsNewState)
+        {
+            Remove(QueueFolder.Returned, name);
+            Remove(QueueFolder.Retryable, name);
+        }
+
         if (exists)
         {
             _names.GetValueOrDefault(folder)?.Add(name);
         }
-        else if (_names.TryGetValue(folder, out HashSet<MessageName>? names))
+        else if (!isMarker)
         {
-            names.Remove(name);
-
-            // A busy queue leaves many segments behind that are empty or nearly so.
-            if (names.Count < names.Capacity / 8)
-            {
-                names.TrimExcess();
-            }
+            Remove(folder, name);
         }
 
         if (folder is QueueFolder.Messages or QueueFolder.Deliveries or QueueFolder.Returned)
@@ -88,5 +95,21 @@ internal sealed class IndexedSegment
 
         Candidates = [.. candidates];
         return Candidates;
+    }
+
+    private void Remove(QueueFolder folder, MessageName name)
+    {
+        if (!_names.TryGetValue(folder, out HashSet<MessageName>? names))
+        {
+            return;
+        }
+
+        names.Remove(name);
+
+        // A busy queue leaves many segments behind that are empty or nearly so.
+        if (names.Count < names.Capacity / 8)
+        {
+            names.TrimExcess();
+        }
     }
 }

@@ -7,6 +7,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Background;
 using LockService.Store.Documents;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Indexing;
@@ -123,6 +124,38 @@ public sealed class QueueIndexTests
                 await cluster.PassAsync(TimeSpan.FromSeconds(2));
                 blockedGroups.Add(index.Count);
             }
+        });
+
+    [Fact]
+    public Task Ready_message_stays_first_in_its_group_after_each_event_of_a_change_that_leaves_it_ready() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await EnqueueAsync(instance.Queues, [Message(1, "a") with { Delay = TimeSpan.FromSeconds(1) }, Message(2, "a")]);
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            QueueStore store = instance.Get<QueueStore>();
+            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(cluster.Observer, default))!;
+            using PersistentWatch watch = await cluster.Observer.AddWatchAsync(tail.Tree.Backlog);
+            var index = new QueueIndex(store.ReaderOf(cluster.Observer, tail.Tree), tail.Tree, instance.Get<TtlTimers>());
+            await index.LoadAsync(hasTtl: false, default);
+            Assert.Null(await index.SearchAsync(1, tail.Record.Next, default));
+            ReadyMessage first = await FindFirstAsync();
+            Assert.NotNull(first.Delivery);
+
+            string id = DeliveryId.MessageId(tail.Tree.Incarnation, first.Name);
+            await instance.Queues.Messages.ChangeAsync("q", id, TimeSpan.Zero, null, null, default);
+            await cluster.Observer.SyncAsync(tail.Tree.Backlog);
+            List<MessageName> found = [];
+            while (watch.TryRead(out WatchEvent change))
+            {
+                index.Apply(change);
+                ReadyMessage message = await FindFirstAsync();
+                found.Add(message.Name);
+            }
+
+            Assert.Equal([first.Name], found.Distinct());
+
+            async Task<ReadyMessage> FindFirstAsync() => Assert.Single((await index.SearchAsync(1, tail.Record.Next, default))!);
         });
 
     [Fact]
