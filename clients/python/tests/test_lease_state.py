@@ -10,6 +10,7 @@ import pytest
 from lockservice import LeaseLost, Unavailable
 from lockservice._clock import now
 from lockservice._http.messages import keyed_request
+from lockservice._http.outage import Outage
 from lockservice._http.retry import Retry
 from lockservice._leases.renewer import Renewer
 from lockservice._leases.state import LeaseState
@@ -91,7 +92,7 @@ def test_fake_lease_can_be_lost() -> None:
 
 @pytest.mark.parametrize(("wait", "gives_up_after"), [(0, 30), (10, 30), (600, 600)])
 def test_retries_last_for_the_retry_timeout_or_the_wait(clock: mock.Mock, wait: int, gives_up_after: int) -> None:
-    retry = Retry(keyed_request("POST", "/", wait=wait), timeout=30, instances=1)
+    retry = Retry(keyed_request("POST", "/", wait=wait), timeout=30, instances=1, outage=Outage())
     with pytest.raises(Unavailable):
         while True:
             retry.begin_attempt()
