@@ -3,20 +3,22 @@
 import asyncio
 import contextlib
 import math
-import queue
+import subprocess
 import sys
 from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from lockservice import AsyncClient, Client
-from lockservice._cancellation import CancelToken
+from lockservice._cancellation import CancelToken, Notifier
 from lockservice._clock import now
 from lockservice._http.call_limit import CallLimit
 from lockservice._http.wait_queues import WaitQueues
-from lockservice._http.wakeup import Wakeup
+from lockservice._http.wakeup import Wakeup, _Deadlines
 from lockservice.testing import LocalService
 
 from .support import TIMEOUT, FaultyProxy, async_test, eventually
@@ -102,10 +104,10 @@ def test_closing_ends_the_queued_waits(client: Client, service: LocalService, mo
 def test_only_the_next_deadlines_have_timers_and_every_wait_ends(monkeypatch: pytest.MonkeyPatch) -> None:
     timeouts: dict[object, float | None] = {}
 
-    class RecordingQueue(queue.SimpleQueue[bool]):
-        def get(self, block: bool = True, timeout: float | None = None) -> bool:
+    class RecordingNotifier(Notifier):
+        def wait(self, timeout: float | None) -> None:
             timeouts[self] = timeout
-            return super().get(block, timeout)
+            super().wait(timeout)
 
     time, closed, waits = 0, CancelToken(), []
     monkeypatch.setattr("lockservice._http.wakeup.now", lambda: time)
@@ -113,13 +115,41 @@ def test_only_the_next_deadlines_have_timers_and_every_wait_ends(monkeypatch: py
         cleanup.callback(closed.cancel)
         for deadline in [3600, 3601, *(number / 100 for number in range(1, 19))]:
             wakeup = Wakeup(closed)
-            wakeup._wakeups = RecordingQueue()
+            wakeup._notifier = RecordingNotifier()
             waits.append(threads.submit(wakeup.wait, deadline))
             eventually(lambda: len(timeouts) == len(waits))
         assert list(timeouts.values())[4:] == [None] * 16
         time = 1
         for wait in waits[2:]:
             wait.result(TIMEOUT)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs SIGALRM")
+@pytest.mark.parametrize("wait", ["Wakeup(CancelToken()).wait(now() + 0.2)", "CancelToken().sleep(0.2)"])
+def test_wait_ends_if_a_signal_handler_outlasts_it(wait: str) -> None:
+    program = f"""
+import signal, time
+from lockservice._http.wakeup import CancelToken, Wakeup, now
+signal.signal(signal.SIGALRM, lambda *_: time.sleep(0.2))
+signal.setitimer(signal.ITIMER_REAL, 0.1)
+{wait}
+"""
+    subprocess.run([sys.executable, "-c", program], cwd=Path(__file__).parents[1] / "src", timeout=TIMEOUT, check=True)
+
+
+@pytest.mark.parametrize("step", ["locking", "waking"])
+def test_timer_is_passed_on_despite_an_interrupt(step: str) -> None:
+    deadlines = _Deadlines()
+    first, second, third = (Wakeup(CancelToken()) for _ in range(3))
+    deadlines._lock = lock = mock.MagicMock()
+    third._notifier = notifier = mock.Mock()
+    with contextlib.ExitStack() as others:
+        with pytest.raises(KeyboardInterrupt), deadlines.tracking(first, 1):
+            others.enter_context(deadlines.tracking(second, 2))
+            others.enter_context(deadlines.tracking(third, 3))
+            interrupted = lock.__enter__ if step == "locking" else notifier.notify
+            interrupted.side_effect = [KeyboardInterrupt, None, None, None]
+        assert notifier.notify.call_count == (1 if step == "locking" else 2)
 
 
 @pytest.mark.parametrize("resources", [1, 15_000])

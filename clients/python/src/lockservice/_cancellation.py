@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import queue
 import threading
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -15,6 +14,25 @@ _STOP_POLL_INTERVAL = 0.1
 
 class Cancelled(BaseException):
     """Unwinds a blocking call whose token was cancelled. It never reaches the application."""
+
+
+class Notifier:
+    """Wakes one waiting thread. Any thread or signal handler may notify it, also before the wait.
+
+    ``threading.Event`` can deadlock in a signal handler. ``SimpleQueue.get`` can block forever if its timeout elapses
+    while the thread is preempted or runs a signal handler, as it does in Python 3.11.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._lock.acquire()
+
+    def notify(self) -> None:
+        with contextlib.suppress(RuntimeError):  # A notification is already pending.
+            self._lock.release()
+
+    def wait(self, timeout: float | None) -> None:
+        self._lock.acquire(timeout=-1 if timeout is None else timeout)
 
 
 class CancelToken:
@@ -79,9 +97,9 @@ class CancelToken:
             raise Cancelled
 
     def sleep(self, seconds: float) -> None:
-        wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
-        with self.on_cancel(lambda: wakeups.put(None)), contextlib.suppress(queue.Empty):
-            wakeups.get(timeout=seconds)
+        notifier = Notifier()
+        with self.on_cancel(notifier.notify):
+            notifier.wait(seconds)
         self.raise_if_cancelled()
 
 

@@ -7,11 +7,10 @@ import bisect
 import contextlib
 import math
 import os
-import queue
 import threading
 from collections.abc import Callable, Iterator
 
-from .._cancellation import CancelToken, current_token
+from .._cancellation import CancelToken, Notifier, current_token
 from .._clock import now
 
 Wake = Callable[[], object]
@@ -48,9 +47,17 @@ class _Deadlines:
                 self._start_timers()
             yield
         finally:
-            with self._lock:
-                del self._sorted[bisect.bisect_left(self._sorted, entry) : bisect.bisect_right(self._sorted, entry)]
-                self._start_timers()
+            try:
+                self._remove(entry)
+            except BaseException:
+                # A signal handler or gevent has interrupted the removal. The entry must not keep its timer forever.
+                self._remove(entry)
+                raise
+
+    def _remove(self, entry: tuple[float, int, Wakeup]) -> None:
+        with self._lock:
+            del self._sorted[bisect.bisect_left(self._sorted, entry) : bisect.bisect_right(self._sorted, entry)]
+            self._start_timers()
 
     def _start_timers(self) -> None:
         for _, _, wakeup in self._sorted[:_MAX_TIMERS]:
@@ -66,26 +73,27 @@ class Wakeup:
 
     def __init__(self, closed: CancelToken) -> None:
         self._closed = closed
-        self._wakeups: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        self._notifier = Notifier()
+        self._is_woken = False
         self._has_timer = False
 
     def __call__(self) -> None:
-        self._wakeups.put(True)
+        self._is_woken = True
+        self._notifier.notify()
 
     def start_timer(self) -> None:
         if not self._has_timer:
-            self._has_timer = True
-            self._wakeups.put(False)
+            self._notifier.notify()
+            self._has_timer = True  # Set last, so that an interrupted call can be repeated.
 
     def wait(self, until: float = math.inf) -> None:
         """Returns when woken, or at the time ``until``. Raises ``RuntimeError`` if the client is closed."""
-        token, is_woken = current_token(), False
+        token, is_timed = current_token(), False
         deadlines = _deadlines_by_process.setdefault(os.getpid(), _Deadlines())
         with token.on_cancel(self), self._closed.on_cancel(self), deadlines.tracking(self, until):
-            while not is_woken and (remaining := until - now()) > 0:
-                timeout = min(remaining, _MAX_TIMEOUT) if self._has_timer else None
-                with contextlib.suppress(queue.Empty):
-                    is_woken = self._wakeups.get(timeout=timeout)
+            while not self._is_woken and (remaining := until - now()) > 0:
+                self._notifier.wait(min(remaining, _MAX_TIMEOUT) if is_timed else None)
+                is_timed = True  # Unless the call was woken, the notification came from start_timer().
         token.raise_if_cancelled()
         check_open(self._closed)
 
