@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from lockservice import Client, Message, NewMessage, NotFound, RejectMessage, ReleaseMessage
+from lockservice import Client, LeaseLost, Message, NewMessage, NotFound, RejectMessage, ReleaseMessage
 
 from .support import SHORT_TTL, TIMEOUT, FaultyProxy, eventually, renewed
 
