@@ -6,6 +6,7 @@ import threading
 from collections import OrderedDict
 
 from .._clock import now
+from .._contention import when_free
 from ..errors import ServiceError, is_instance_failure
 from .wakeup import Wake
 
@@ -31,7 +32,7 @@ class CallLimit:
 
     def enter(self, call: Wake) -> bool:
         """Returns whether the call may run at once, and otherwise queues it. Either way, it must ``leave``."""
-        with self._lock:
+        with when_free(self._lock):
             if len(self._running) < self._size:
                 self._running.add(call)
                 return True
@@ -40,7 +41,7 @@ class CallLimit:
 
     def leave(self, call: Wake) -> None:
         """Removes a queued or running call. Calling it again has no effect."""
-        with self._lock:
+        with when_free(self._lock):
             self._queue.pop(call, None)
             self._running.discard(call)
             while self._queue and len(self._running) < self._size:

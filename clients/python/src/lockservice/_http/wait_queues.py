@@ -7,6 +7,7 @@ import threading
 from collections import OrderedDict
 from dataclasses import dataclass, field
 
+from .._contention import when_free
 from .call_limit import MAX_CALLS
 from .wakeup import Wake
 
@@ -52,7 +53,7 @@ class WaitQueues:
 
     def enter(self, resource: object, call: Wake, *, has_tried: bool) -> Admission:
         """Adds a call, unless it must try first. A queued call is woken when its wait is open."""
-        with self._lock:
+        with when_free(self._lock):
             if not has_tried and not self.has_open_wait(resource) and len(self._open) >= MAX_CALLS:
                 return Admission.TRY_FIRST
             queue = self._by_resource.setdefault(resource, _Queue())
@@ -65,7 +66,7 @@ class WaitQueues:
 
     def leave(self, resource: object, call: Wake) -> None:
         """Removes a call, whether it is open, is queued or was never added."""
-        with self._lock:
+        with when_free(self._lock):
             self._open.discard(call)
             if queue := self._by_resource.get(resource):
                 queue.open.discard(call)

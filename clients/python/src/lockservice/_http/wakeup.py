@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 
 from .._cancellation import CancelToken, Notifier, current_token
 from .._clock import now
+from .._contention import when_free
 
 Wake = Callable[[], object]
 """Tells a queued call that it may run, and identifies that call. It is called on any thread and must not block."""
@@ -42,7 +43,7 @@ class _Deadlines:
             return
         entry = (deadline, id(wakeup), wakeup)
         try:
-            with self._lock:
+            with when_free(self._lock):
                 bisect.insort(self._sorted, entry)
                 self._start_timers()
             yield
@@ -55,7 +56,7 @@ class _Deadlines:
                 raise
 
     def _remove(self, entry: tuple[float, int, Wakeup]) -> None:
-        with self._lock:
+        with when_free(self._lock):
             del self._sorted[bisect.bisect_left(self._sorted, entry) : bisect.bisect_right(self._sorted, entry)]
             self._start_timers()
 

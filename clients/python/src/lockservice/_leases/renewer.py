@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from .._background import start_thread
 from .._cancellation import CancelToken
 from .._clock import now
+from .._contention import when_free
 from ..errors import ServiceError
 from .state import MAX_SLEEP, LeaseState
 
@@ -49,7 +50,7 @@ class Renewer:
             return list(self._leases)
 
     def add(self, lease: LeaseState) -> None:
-        with self._changed:
+        with when_free(self._changed):
             if not self._is_running:
                 start_thread("renewer", self._run)
                 self._is_running = True
@@ -59,7 +60,7 @@ class Renewer:
                 self._changed.notify()
 
     def remove(self, lease: LeaseState) -> None:
-        with self._changed:
+        with when_free(self._changed):
             self._leases.discard(lease)
 
     def renew_now(self, fencing_token: int | None) -> None:
