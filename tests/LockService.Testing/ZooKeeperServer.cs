@@ -266,11 +266,12 @@ public sealed class ZooKeeperServer : TestServer
     /// <summary>The paths of the transaction log files. Each is named after its first zxid.</summary>
     public IReadOnlyList<string> TransactionLogs() => Directory.GetFiles(Path.Combine(DataDirectory, "version-2"), "log.*");
 
-    /// <summary>The zxids of the server's snapshot files.</summary>
+    /// <summary>The zxids of the server's snapshot files, except one that it is still writing under a temporary name.</summary>
     public IReadOnlyList<long> Snapshots() =>
         [
             .. Directory
                 .GetFiles(Path.Combine(DataDirectory, "version-2"), "snapshot.*")
+                .Where(file => Path.GetExtension(file) != ".tmp")
                 .Select(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16)),
         ];
 
