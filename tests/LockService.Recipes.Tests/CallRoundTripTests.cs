@@ -152,6 +152,39 @@ public sealed class CallRoundTripTests
             Assert.InRange((grants[149] - grants[49]).TotalMilliseconds / 100 / 4, 1, maxRoundTrips);
         });
 
+    [Fact]
+    public Task Waiter_that_times_out_during_its_handover_gets_the_lock_one_round_trip_after_the_release() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = cluster.StartDistant(2, RoundTripMs / 2);
+            AcquireOptions briefly = s_waiting with { Wait = TimeSpan.FromMilliseconds(300) };
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            List<int> handovers = [];
+            int rejections = 0;
+            for (int releaseAfterMs = 200; releaseAfterMs < 300; releaseAfterMs += 5)
+            {
+                string name = $"l-{releaseAfterMs}";
+                LeaseGrant grant = await TestInstances.GrantedAsync(instances[0].Locks.AcquireAsync(name, s_waiting, default));
+                Task<AcquireResult> waiting = instances[1].Locks.AcquireAsync(name, briefly, default);
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(releaseAfterMs));
+                Assert.True(await instances[0].Locks.ReleaseAsync(name, grant.LeaseId));
+                TimeSpan released = cluster.Now;
+                if (await waiting is not AcquireResult.Granted next)
+                {
+                    rejections++;
+                    continue;
+                }
+
+                handovers.Add(RoundTripsSince(cluster, released));
+
+                // This release follows the waiter's withdrawal, which must have left the lease alone.
+                Assert.True(await instances[1].Locks.ReleaseAsync(name, next.Grant.LeaseId));
+            }
+
+            Assert.NotEqual(0, rejections);
+            Assert.Equal(1, handovers.Max());
+        });
+
     [Theory]
     [InlineData(1)]
     [InlineData(50)]

@@ -275,9 +275,26 @@ internal sealed class Acquisition(
         }
     }
 
+    /// <summary>Removes the waiter, unless it is granted its lease first.</summary>
+    /// <remarks>
+    /// On a busy lock the removal can wait for the turns of several instances, while the new lease is already running. So a grant is
+    /// delivered as soon as it is known. The removal then finds no waiter, and leaves the lease alone.
+    /// </remarks>
     private async Task<WaiterEvent> LeaveAfterTimeoutAsync()
     {
-        LeaseChange change = await ChangeAsync(document => AdmissionRules.Withdraw(document, request.Node));
+        Task<LeaseChange> leaving = ChangeAsync(document => AdmissionRules.Withdraw(document, request.Node)).MayBeAbandoned();
+        while (!leaving.IsCompleted)
+        {
+            Task changed = _mailbox.Changed;
+            if (HasGrant)
+            {
+                return WaiterEvent.Granted;
+            }
+
+            await Task.WhenAny(leaving, changed);
+        }
+
+        LeaseChange change = await leaving;
         _blocking = change.After;
         PostGrantIfHolder(change.Before);
         if (HasGrant)
