@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import random
 import socket
 import subprocess
@@ -36,7 +37,9 @@ class Instance:
         self.start()
 
     def start(self) -> None:
-        self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
+        # The service would reject the test runner's variables as unknown settings.
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("LOCKSERVICE_")}
+        self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL, env=environment)
 
     def kill(self) -> None:
         self._process.kill()
@@ -46,6 +49,8 @@ class Instance:
         self._process.send_signal(number)
 
     def is_ready(self) -> bool:
+        if self._process.poll() is not None:
+            raise Failure(f"The service has exited with code {self._process.returncode}")
         try:
             with urllib.request.urlopen(f"{self.url}/readyz", timeout=5) as answer:
                 return bool(answer.status == 200)
