@@ -37,5 +37,26 @@ public static class ChildProcess
         return kill.ExitCode == 0;
     }
 
+    /// <summary>
+    /// Waits until a process that was sent SIGSTOP has stopped or exited. The signal takes effect only when the kernel runs the thread that
+    /// receives it. On a busy machine, the other threads can respond to requests until then.
+    /// </summary>
+    internal static Task WaitUntilStoppedAsync(int processId) =>
+        Eventually.TrueAsync($"process {processId} has stopped", () => ReadState(processId) is null or 'T' or 'Z');
+
+    /// <summary>Reads a process's state letter from <c>/proc</c>; null if the process or <c>/proc</c> does not exist.</summary>
+    internal static char? ReadState(int processId)
+    {
+        try
+        {
+            string status = File.ReadAllText($"/proc/{processId}/stat");
+            return status[status.LastIndexOf(')') + 2];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     internal static bool IsVariable(string word) => word.Contains('=', StringComparison.Ordinal);
 }

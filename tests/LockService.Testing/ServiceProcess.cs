@@ -131,7 +131,11 @@ public sealed class ServiceProcess : TestService
     public Task TerminateAsync() => SignalAsync("TERM");
 
     /// <summary>Suspends the process with SIGSTOP.</summary>
-    public Task FreezeAsync() => SignalAsync("STOP");
+    public async Task FreezeAsync()
+    {
+        await SignalAsync("STOP");
+        await ChildProcess.WaitUntilStoppedAsync(ProcessId);
+    }
 
     /// <summary>Resumes a suspended process with SIGCONT.</summary>
     public Task ThawAsync() => SignalAsync("CONT");

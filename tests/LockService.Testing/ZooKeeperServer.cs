@@ -238,6 +238,7 @@ public sealed class ZooKeeperServer : TestServer
     {
         await SignalAsync("STOP");
         IsFrozen = true;
+        await ChildProcess.WaitUntilStoppedAsync(_processId);
     }
 
     /// <summary>Resumes a suspended process with SIGCONT.</summary>
@@ -330,18 +331,7 @@ public sealed class ZooKeeperServer : TestServer
     /// <summary>
     /// Checks <c>/proc</c>, and treats a zombie as exited: the watchdog shell reaps the process only when the test stops the server.
     /// </summary>
-    private bool ProcessExists()
-    {
-        try
-        {
-            string status = File.ReadAllText($"/proc/{_processId}/stat");
-            return status[status.LastIndexOf(')') + 2] is not ('Z' or 'X');
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
+    private bool ProcessExists() => ChildProcess.ReadState(_processId) is not (null or 'Z' or 'X');
 
     private async Task<bool> ListensAsync()
     {
