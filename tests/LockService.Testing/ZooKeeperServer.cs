@@ -267,7 +267,7 @@ public sealed class ZooKeeperServer : TestServer
     /// <summary>The paths of the transaction log files. Each is named after its first zxid.</summary>
     public IReadOnlyList<string> TransactionLogs() => Directory.GetFiles(Path.Combine(DataDirectory, "version-2"), "log.*");
 
-    /// <summary>The zxids of the server's snapshot files, except one that it is still writing under a temporary name.</summary>
+    /// <summary>The zxids of the server's snapshot files. Unfinished snapshots, which have temporary names, are skipped.</summary>
     public IReadOnlyList<long> Snapshots() =>
         [
             .. Directory
