@@ -5,12 +5,14 @@ from __future__ import annotations
 import argparse
 import itertools
 import json
+import os
 import signal
 import sys
 import tempfile
 import threading
 import time
 import urllib.request
+from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -23,10 +25,26 @@ LONG_MS = 600_000
 """A wait or TTL that outlasts a case, so that a call which is stuck behind it fails the case."""
 
 
+class LimitedDriver(Driver):
+    def __init__(self, command: list[str]) -> None:
+        super().__init__(["sh", "-c", 'ulimit -n 1024 && exec "$@"', "-", *command])
+
+    def count_files(self) -> int:
+        return len(os.listdir(f"/proc/{self._process.pid}/fd"))
+
+    def count_threads(self) -> int:
+        return len(os.listdir(f"/proc/{self._process.pid}/task"))
+
+    def expect_exit(self) -> None:
+        assert self._process.stdin
+        self._process.stdin.close()
+        wait_until(lambda: self._process.poll() is not None, "the driver to exit at the end of its input")
+
+
 class Client:
-    def __init__(self, command: list[str], url: str) -> None:
-        self.driver = Driver(["sh", "-c", 'ulimit -n 1024 && exec "$@"', "-", *command])
-        self.do("open", urls=[url])
+    def __init__(self, command: list[str], url: str, **options: Any) -> None:
+        self.driver = LimitedDriver(command)
+        self.do("open", urls=[url], **options)
 
     def do(self, operation: str, **fields: Any) -> dict[str, Any]:
         result = self.driver.do({"do": operation, **fields}, timeout=400)
@@ -59,8 +77,8 @@ class Case:
         self.client = self.connect()
         self.client.do("lock", name="unrelated")
 
-    def connect(self) -> Client:
-        client = Client(self._command, self._service.url)
+    def connect(self, **options: Any) -> Client:
+        client = Client(self._command, self._service.url, **options)
         self._cleanup.callback(client.driver.end)
         return client
 
@@ -80,10 +98,13 @@ class Case:
     def wait_for_waiters(self, lock: str, count: int) -> None:
         wait_until(lambda: self.request("GET", f"locks/{lock}")["queueLength"] >= count, f"{count} waiters for {lock}")
 
+    def pause(self) -> None:
+        self._service.send_signal(signal.SIGSTOP)
+
     @contextmanager
     def paused(self, seconds: float) -> Iterator[None]:
         """The pause ends on time even if the block lasts longer, as starting thousands of threads can."""
-        self._service.send_signal(signal.SIGSTOP)
+        self.pause()
         resume = threading.Timer(seconds, self._service.send_signal, [signal.SIGCONT])
         resume.start()
         yield
@@ -191,6 +212,39 @@ def burst_during_a_pause(case: Case) -> None:
     case.expect_unrelated_lock()
 
 
+def withdrawals_during_a_pause(case: Case) -> None:
+    """A web server makes 125 acquires a second with deadlines. The service later grants those that were sent, so each must be withdrawn."""
+    rounds = [f"order-{number}-{{i}}" for number in range(70)]
+    files = threads = 0
+    with case.paused(14):
+        for name in rounds:
+            case.client.spawn(25, "lock", name, ttlMs=LONG_MS, holdMs=0, cancelAfterMs=1000)
+            time.sleep(0.2)
+            files = max(files, case.client.driver.count_files())
+            threads = max(threads, case.client.driver.count_threads())
+    outcomes = sum((Counter(case.client.do("join", id=name)["outcomes"]) for name in rounds), Counter[str]())
+    print(f"  {dict(outcomes)}, with at most {files} files and {threads} threads", flush=True)
+    expect([], list(outcomes.keys() - {"ok", "Cancelled"}), "other errors")
+    # This write arrives behind the abandoned requests, so the list is not empty merely because the service has yet to read them.
+    case.request("POST", "counters/resumed/increment", by=1)
+    wait_until(lambda: not case.request("GET", "locks?prefix=order-")["items"], "the release of the locks that nobody holds")
+    expect({"to": 512}, files, "the open files")
+    # Python cannot cancel a thread, so each of its calls keeps a thread of the driver until it succeeds.
+    expect({"to": 800 + outcomes["ok"]}, threads, "the threads")
+    case.expect_unrelated_lock()
+
+
+def exit_during_a_pause(case: Case) -> None:
+    """The service never resumes, and the retry timeout outlasts the case, so closing must give up the pending withdrawals."""
+    client = case.connect(retryTimeoutMs=LONG_MS)
+    case.pause()
+    for number in range(10):
+        client.spawn(100, "lock", f"order-{number}-{{i}}", cancelAfterMs=300)
+        expect({"error": "Cancelled"}, client.driver.do({"do": "lock", "name": "last", "cancelAfterMs": 400}), "the acquire")
+    expect({}, client.driver.do({"do": "close"}), "close")
+    client.driver.expect_exit()
+
+
 CASES = [
     one_busy_lock,
     many_busy_locks,
@@ -200,6 +254,8 @@ CASES = [
     candidate_during_an_outage,
     overloaded_process_beside_another,
     burst_during_a_pause,
+    withdrawals_during_a_pause,
+    exit_during_a_pause,
 ]
 
 
