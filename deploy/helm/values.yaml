@@ -3,6 +3,8 @@ image:
   repository: lockservice
   # Defaults to the chart's appVersion.
   tag: ""
+  # Always, IfNotPresent or Never. Like imagePullSecrets, it also applies to ZooKeeper's image. By default, Kubernetes decides.
+  pullPolicy: ""
 imagePullSecrets: []
 
 # Objects are named RELEASE-lockservice, or RELEASE if that contains "lockservice". nameOverride replaces "lockservice", and
@@ -18,6 +20,12 @@ resources:
   limits: { memory: 1Gi }
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+# Additional labels. They do not replace the chart's own labels, and are not added to any selector.
+podLabels: {}
+# If set, this replaces the whole default: runAsNonRoot and the seccomp profile RuntimeDefault.
+podSecurityContext: {}
 
 # Settings from docs/reference/settings.md without the LockService prefix, such as MaxWaiters: 5000. A change triggers a rolling update.
 settings: {}
@@ -73,8 +81,10 @@ prometheusRule:
 zookeeper:
   # Earlier versions can lose acknowledged writes, or have a flaw in TLS. See docs/operations/zookeeper.md.
   image: zookeeper:3.9.5
-  # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md). The pod's memory limit is twice this value.
+  # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md).
   heapMegabytes: 1024
+  # Merged into the defaults: requests for 250m of CPU and 1.5 times the heap, and a memory limit of twice the heap.
+  resources: {}
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in
   # docs/operations/scaling.md#disk-size. Each server gets a volume of this size. To change it later, see docs/operations/kubernetes.md.
   storage: 125Gi
@@ -84,3 +94,9 @@ zookeeper:
   allowSharedNodes: false
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  podAnnotations: {}
+  podLabels: {}
+  # If set, this replaces the whole default: runAsNonRoot, the seccomp profile RuntimeDefault, and 1000 (the image's zookeeper user) as
+  # runAsUser, runAsGroup and fsGroup. Another runAsUser needs an image in which that user can write to /conf.
+  podSecurityContext: {}

@@ -43,6 +43,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{ include "lockservice.chartLabels" . }}
 {{- end }}
 
+{{- define "lockservice.zookeeperResourcesForHeap" -}}
+requests: { cpu: 250m, memory: {{ div (mul . 3) 2 }}Mi }
+limits: { memory: {{ mul . 2 }}Mi }
+{{- end }}
+
 {{- define "lockservice.scheme" -}}
 {{ if .Values.secrets.tls }}https{{ else }}http{{ end }}
 {{- end }}

@@ -17,18 +17,30 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "lockservice.labels" . | nindent 8 }}
+        {{- $labels := include "lockservice.labels" . }}
+        {{- with .Values.podLabels }}{{ $labels = merge (fromYaml $labels) . | toYaml }}{{ end }}
+        {{- $labels | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       # 5 s for the preStop hook, and up to 10 s for a graceful shutdown.
       terminationGracePeriodSeconds: 20
+      {{- with .Values.podSecurityContext }}
+      securityContext: {{ toJson . }}
+      {{- else }}
       securityContext:
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
+      {{- end }}
       # The topology spread constraints ignore nodes without a zone label. This anti-affinity rule spreads the pods across such nodes too.
       affinity:
         podAntiAffinity:
@@ -51,6 +63,9 @@ spec:
       containers:
         - name: lockservice
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          {{- with .Values.image.pullPolicy }}
+          imagePullPolicy: {{ quote . }}
+          {{- end }}
           env:
             {{- range $name, $value := include "lockservice.settings" . | fromYaml }}
             {{- if kindIs "slice" $value }}{{ $value = join "," $value }}{{ end }}

@@ -18,18 +18,29 @@ spec:
   template:
     metadata:
       # Without the chart's version, so that an upgrade of the service does not restart ZooKeeper.
-      labels: {{ include "lockservice.zookeeperSelectorLabels" $ }}
+      {{- $labels := include "lockservice.zookeeperSelectorLabels" . }}
+      {{- with .Values.zookeeper.podLabels }}{{ $labels = merge (fromYaml $labels) . | toJson }}{{ end }}
+      labels: {{ $labels }}
+      {{- with .Values.zookeeper.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.zookeeper.nodeSelector }}
       tolerations: {{ toJson .Values.zookeeper.tolerations }}
+      {{- with .Values.zookeeper.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       terminationGracePeriodSeconds: 20
       # A failed node can take a DNS replica with it. Retry lookups after 1 s instead of 5 s, so that the leader election is not delayed.
       dnsConfig:
         options:
           - { name: timeout, value: "1" }
+      {{- with .Values.zookeeper.podSecurityContext }}
+      securityContext: {{ toJson . }}
+      {{- else }}
       # The image's zookeeper user.
       securityContext:
         runAsNonRoot: true
@@ -37,6 +48,7 @@ spec:
         runAsGroup: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
+      {{- end }}
       {{- if not .Values.zookeeper.allowSharedNodes }}
       affinity:
         podAntiAffinity:
@@ -54,6 +66,9 @@ spec:
       containers:
         - name: zookeeper
           image: {{ quote .Values.zookeeper.image }}
+          {{- with .Values.image.pullPolicy }}
+          imagePullPolicy: {{ quote . }}
+          {{- end }}
           command:
             - bash
             - -c
@@ -101,8 +116,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
           resources:
-            requests: { cpu: 250m, memory: {{ div (mul $heap 3) 2 }}Mi }
-            limits: { memory: {{ mul $heap 2 }}Mi }
+            {{- $resources := include "lockservice.zookeeperResourcesForHeap" $heap }}
+            {{- with .Values.zookeeper.resources }}{{ $resources = mergeOverwrite (fromYaml $resources) . | toJson }}{{ end }}
+            {{- $resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }

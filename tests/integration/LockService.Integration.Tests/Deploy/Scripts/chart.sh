@@ -46,6 +46,21 @@ for value in replica=3 replicas=two {zookeeper,image,resources,secrets,ingress,n
   fails_with schema "${render[@]}" --set "$value"
 done
 
+# Each workload gets its own values for pods, and podLabels reach no selector.
+for workload in lockservice zookeeper; do
+  sed -n "/^# Source: .*$workload.yaml/,/^---/p" policies.yaml > rendered
+  grep -F "annotations: {\"example.com/owner\":\"$workload\"}" rendered
+  grep -F "priorityClassName: \"$workload\"" rendered
+  grep -F 'imagePullPolicy: "Always"' rendered
+  grep 'securityContext: .*supplementalGroups' rendered
+  [[ $(grep -cE "team\W+$workload" rendered) == 1 && $(grep -cE 'ignored|fsGroup' rendered) == 0 ]]
+done
+grep -F '{"limits":{"cpu":2,"memory":"2048Mi"},"requests":{"cpu":"250m","memory":"1536Mi"}}' policies.yaml
+prints '{"limits":{"memory":"3Gi"},' "${render[@]}" --set zookeeper.resources.limits.memory=3Gi
+# With --reuse-values, values that the installed chart did not have are missing.
+missing=$(printf '%s=null,' {,zookeeper.}{podAnnotations,podLabels,priorityClassName,podSecurityContext} image.pullPolicy zookeeper.resources)
+diff <("${render[@]}") <("${render[@]}" --set "$missing")
+
 # No spelling gives each pod a store of its own.
 for store in embedded Memory '' embedded,replicas=1 embedded,settings.ZooKeeper=,settings.DataDirectory=/tmp/data; do
   fails_with 'would grant the same lock' "${render[@]}" --set "settings.Store=$store"
