@@ -65,7 +65,8 @@ internal static class LockEndpoints
     /// <remarks>
     /// Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which
     /// are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner`
-    /// can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field.
+    /// can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field. An owner that waits
+    /// for its own lock is not reported.
     /// </remarks>
     private static async Task<Ok<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {
@@ -168,7 +169,8 @@ internal static class LockEndpoints
     /// <remarks>
     /// Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next
     /// request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one.
-    /// Returns 204 even if the lock was free. The caller and the reason are logged.
+    /// Returns 204 even if the lock was free. The caller and the reason are logged. A waiter that was granted the lock a moment earlier
+    /// gets `store-unavailable` and can retry. If that waiter sent an `Idempotency-Key`, it gets `lease-lost` instead, and needs a new key.
     /// </remarks>
     private static async Task<NoContent> ForceReleaseAsync(
         NameInPath path,

@@ -28,7 +28,7 @@ public sealed record IncrementRequest : IValidatableObject
 
     /// <summary>
     /// The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later
-    /// increments do not postpone the expiry. If omitted, the increment sets no TTL.
+    /// increments do not postpone the expiry. The TTL pauses while the whole service is unavailable. If omitted, the increment sets no TTL.
     /// </summary>
     [Range(1, MaxTtlMs)]
     public long? TtlMs { get; set; }

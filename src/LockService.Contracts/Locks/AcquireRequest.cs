@@ -22,7 +22,8 @@ public sealed record AcquireRequest : IOwnedRequest, IWaitingRequest
 
     /// <summary>
     /// The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at
-    /// this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.
+    /// this deadline, and later renewals fail with `lease-lost`. If renewals reach different instances, the lease can outlast the deadline
+    /// by up to one TTL. If omitted, the lease can be renewed indefinitely.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? MaxHoldMs { get; set; }

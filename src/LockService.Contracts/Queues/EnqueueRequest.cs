@@ -33,14 +33,15 @@ public sealed record EnqueueRequest : IValidatableObject
 
     /// <summary>
     /// The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at
-    /// that time runs to its end but cannot be extended. If omitted, the message does not expire.
+    /// that time runs to its end but cannot be extended, and a nack then deletes the message. The time counts from the enqueue, and nothing
+    /// restarts it. If omitted, the message does not expire.
     /// </summary>
     [Range(1, NewMessage.MaxTtlMs)]
     public long? TtlMs { get; set; }
 
     /// <summary>
     /// If an earlier message had the same key, this message is dropped and the response has the earlier message's id. The queue's
-    /// `deduplicate` setting determines how long keys are remembered.
+    /// `deduplicate` setting determines how long keys are remembered. A duplicate is a success even if the queue is full.
     /// </summary>
     [Text(NewMessage.MaxKeyLength)]
     public string? DeduplicationKey { get; set; }

@@ -16,7 +16,7 @@ public sealed record ChangeMessageRequest : IValidatableObject
 
     /// <summary>
     /// The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new
-    /// `messageId`.
+    /// `messageId`. Later messages of its group can overtake it.
     /// </summary>
     [Range(0, NewMessage.MaxPriority)]
     public long? Priority { get; set; }
