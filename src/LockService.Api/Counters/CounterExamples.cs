@@ -6,9 +6,9 @@ namespace LockService.Api.Counters;
 internal static class CounterExamples
 {
     private const string CounterReply =
-        """{ "name": "invoices", "value": 43, "version": 4294967402, "modifiedAt": "2026-01-31T09:15:00.000Z" }""";
+        """{ "name": "orders", "value": 43, "version": 4294967402, "modifiedAt": "2026-01-31T09:15:00.000Z" }""";
 
-    internal static readonly Examples All = new("invoices")
+    internal static readonly Examples All = new("orders")
     {
         Requests = new Dictionary<string, string>
         {
@@ -18,10 +18,10 @@ internal static class CounterExamples
         },
         Replies = new Dictionary<string, string>
         {
-            ["incrementCounter"] = """{ "name": "invoices", "value": 43, "previous": 42 }""",
+            ["incrementCounter"] = """{ "name": "orders", "value": 43, "previous": 42 }""",
             ["getCounter"] = CounterReply,
             ["setCounter"] = CounterReply,
-            ["listCounters"] = $$"""{ "items": [{{CounterReply}}], "next": "invoices" }""",
+            ["listCounters"] = $$"""{ "items": [{{CounterReply}}], "next": "orders" }""",
         },
     };
 }

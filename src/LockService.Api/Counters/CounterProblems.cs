@@ -10,7 +10,7 @@ internal static class CounterProblems
         CounterErrorCodes.OutOfRange,
         409,
         "The counter is out of range",
-        "The result would be out of range. The counter 'invoices' remains at 1000000."
+        "The result would be out of range. The counter 'orders' remains at 1000000."
     )
     {
         Record = typeof(CounterOutOfRangeProblem),

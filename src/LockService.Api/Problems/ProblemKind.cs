@@ -62,7 +62,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.NotFound,
         404,
         "Not found",
-        "The counter 'invoices' does not exist. The first increment creates it."
+        "The counter 'orders' does not exist. The first increment creates it."
     );
 
     /// <summary>This differs from <see cref="NotFound"/>, from which clients conclude that the resource does not exist.</summary>
@@ -127,7 +127,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.PreconditionFailed,
         412,
         "Precondition failed",
-        "The counter 'invoices' does not meet the If-Match or If-None-Match condition. It was not changed."
+        "The counter 'orders' does not meet the If-Match or If-None-Match condition. It was not changed."
     );
 
     internal static readonly ProblemKind TooLarge = new(

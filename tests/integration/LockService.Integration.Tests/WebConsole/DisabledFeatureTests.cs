@@ -26,7 +26,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
             await window.Page.Locator("nav a").AllTextContentsAsync()
         );
         Assert.DoesNotContain("Preview", await window.Page.Locator("nav").TextContentAsync(), StringComparison.Ordinal);
-        using HttpResponseMessage added = await service.Http.PostAsync(new Uri("/v1/counters/invoices/increment", UriKind.Relative), null);
+        using HttpResponseMessage added = await service.Http.PostAsync(new Uri("/v1/counters/orders/increment", UriKind.Relative), null);
         added.EnsureSuccessStatusCode();
         await window.GoAsync("");
         await Assertions
