@@ -3,6 +3,8 @@
 import asyncio
 import contextlib
 import math
+import socket
+from unittest import mock
 
 import anyio
 import pytest
@@ -110,6 +112,26 @@ async def test_repeated_cancellation_as_the_grant_arrives_releases_the_lock(
             await asyncio.sleep(0)
         # This blocks the event loop, so the release cannot depend on it.
         eventually(lambda: not lock.get().held)
+
+
+@async_test
+async def test_cancelled_acquire_sends_nothing_after_its_withdrawal(service: LocalService) -> None:
+    """Each round cancels one iteration of the event loop later, until the body has been sent before that."""
+    send = mock.Mock(wraps=socket.socket.send)
+    with mock.patch.object(socket.socket, "send", lambda *arguments: send(*arguments)):  # noqa: PLW0108
+        iterations, was_sent = 0, False
+        while not was_sent:
+            iterations += 1
+            async with AsyncClient(service.url, owner="in-the-body") as client:
+                await client.locks()  # Opens the connection.
+                with mock.patch.object(client._session.lease_manager, "undo_acquire", lambda _: send.reset_mock()):
+                    call = asyncio.create_task(client.lock("half-sent", mode="shared").acquire())
+                    for _ in range(iterations):
+                        await asyncio.sleep(0)
+                    was_sent = "in-the-body" in str(send.call_args_list)
+                    call.cancel()
+                    await asyncio.wait([call])
+            assert "in-the-body" not in str(send.call_args_list)
 
 
 @async_test

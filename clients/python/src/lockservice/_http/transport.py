@@ -379,12 +379,18 @@ class AsyncTransport(_BaseTransport):
             if not task.done() and not connection.is_aborted:
                 connection.is_aborted = True
                 with contextlib.suppress(RuntimeError):  # The event loop is closed.
-                    connection.loop.call_soon_threadsafe(task.cancel)
+                    task.cancel()
+
+        def abort_from_any_thread() -> None:
+            with contextlib.suppress(RuntimeError):  # The event loop is closed.
+                connection.loop.call_soon_threadsafe(abort)
 
         try:
-            with self.closed.on_cancel(abort), connection.translating_errors():
+            with self.closed.on_cancel(abort_from_any_thread), connection.translating_errors():
                 yield task
         finally:
+            # A cancelled caller withdraws its request next. If the task ran one more step, it could send the request's
+            # body after that withdrawal, and the lease would be granted to nobody.
             abort()
 
     def _forget(self, task: asyncio.Task[Any]) -> None:
