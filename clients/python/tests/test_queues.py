@@ -234,3 +234,14 @@ def test_nack_after_the_callers_own_ack_logs_no_loss(client: Client, caplog: pyt
     with pytest.raises(LeaseLost):
         queue.nack(message)
     assert "settled-twice was lost" not in caplog.text
+
+
+@pytest.mark.parametrize("action", ["ack", "nack"])
+def test_batch_with_a_lost_lease_raises_and_settles_the_others(client: Client, action: str) -> None:
+    queue = client.queue(f"partly-lost-{action}")
+    queue.enqueue_all([1, 2])
+    lost, held = queue.dequeue(2, lease=3600)
+    queue.remove_message(lost.message_id, force=True)
+    with pytest.raises(LeaseLost, match=f"expired: {lost.message_id}\\."):
+        getattr(queue, action)(lost, held)
+    assert not queue.messages("leased")

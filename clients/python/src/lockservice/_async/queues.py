@@ -81,9 +81,13 @@ class AsyncQueue(AsyncResource):
         counting the delivery, or ``RejectMessage`` to make it a dead letter at once.
 
         Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
-        handlers. A second interrupt or cancellation ends that wait. If a handler calls ``sys.exit``, its message is
-        returned to the queue and this method raises ``SystemExit``. While the consumer is stopping, each ack or nack is
-        retried for at most 10 s.
+        handlers. An interrupt or cancellation is then raised again. One that arrives during that wait ends the wait,
+        and cancels the handlers' tasks. Their messages are returned to the queue, even if a handler catches the
+        cancellation. While the consumer is stopping, each ack or nack is retried for at most 10 s.
+
+        If a handler calls ``sys.exit``, its message is returned to the queue and this method raises ``SystemExit``. If
+        a handler forks, the child ends with ``os._exit`` when it leaves the handler, and only the parent settles the
+        message.
 
         Args:
             handler: Receives a ``Message``. With ``Client`` it runs on a thread, with asyncio in a task.
@@ -120,10 +124,7 @@ class AsyncQueue(AsyncResource):
 
         Raises ``LeaseLost`` if the lease of any message had expired. The other messages are still deleted.
         """
-        if not messages:
-            return
-        if lost := await self._settle("ack", messages, {}):
-            raise LeaseLost({"code": "lease-lost", "detail": self._describe_loss(lost)})
+        await self._settle("ack", messages, {})
 
     async def nack(
         self,
@@ -136,9 +137,10 @@ class AsyncQueue(AsyncResource):
 
         With ``released``, the delivery does not count and there is no backoff. With ``rejected``, the messages become
         dead letters at once. ``reason`` is stored in each message's delivery history.
+
+        Raises ``LeaseLost`` if the lease of any message had expired. The other messages are still returned.
         """
-        if messages:
-            await self._settle("nack", messages, fields(outcome=outcome, reason=reason) | duration_fields(delay=delay))
+        await self._settle("nack", messages, fields(outcome=outcome, reason=reason) | duration_fields(delay=delay))
 
     async def get(self) -> QueueState:
         """Returns the message counts and the settings."""
@@ -209,8 +211,10 @@ class AsyncQueue(AsyncResource):
         """Deletes the queue with all its messages."""
         await self._delete(reason=reason)
 
-    async def _settle(self, action: str, messages: Sequence[Message], options: Mapping[str, Any]) -> list[Message]:
-        """Sends an ack or nack, which a consumer then does not repeat. Returns the messages that were lost."""
+    async def _settle(self, action: str, messages: Sequence[Message], options: Mapping[str, Any]) -> None:
+        """Sends an ack or nack, which a consumer then does not repeat. Raises ``LeaseLost`` for lost messages."""
+        if not messages:
+            return
         lease_ids = [message.lease_id for message in messages]
         request = ending_request(self._path(action), {"leaseIds": lease_ids, **options})
         lost: list[Message] = []
@@ -229,7 +233,8 @@ class AsyncQueue(AsyncResource):
                     message._state.log_loss()
         for message in messages:
             message._is_settled = True
-        return lost
+        if lost:
+            raise LeaseLost({"code": "lease-lost", "detail": self._describe_loss(lost)})
 
     def _describe_loss(self, messages: Sequence[Message]) -> str:
         ids = ", ".join(message.message_id for message in messages)
