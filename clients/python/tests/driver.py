@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import json
 import math
+import re
 import signal
 import sys
 import threading
@@ -16,7 +17,7 @@ from collections.abc import Awaitable, Coroutine
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from lockservice import AsyncClient, Client, LeaseLost, Message, RejectMessage, ReleaseMessage, ServiceError
+from lockservice import AsyncClient, Client, LeaseLost, Message, NewMessage, RejectMessage, ReleaseMessage, ServiceError
 
 USE_ASYNCIO = "--asyncio" in sys.argv
 leases: dict[str, Any] = {}
@@ -50,24 +51,34 @@ def in_background(steps: Awaitable[Any]) -> asyncio.Future[Any]:
     return asyncio.wrap_future(answer)
 
 
+def options(step: dict[str, Any], *fields: str) -> dict[str, Any]:
+    """Returns keyword arguments for only those fields that the step has, so that the client's defaults apply."""
+    if step.get("waitForever"):
+        step = {**step, "waitMs": math.inf}
+    arguments = {}
+    for field in step.keys() & fields:
+        name = re.sub("([A-Z])", r"_\1", field.removesuffix("Ms")).lower()
+        arguments[name] = step[field] / 1000 if field.endswith("Ms") else step[field]
+    return arguments
+
+
 async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa: PLR0915
     name = step.get("name", "")
-    wait = math.inf if step.get("waitForever") else step.get("waitMs", 0) / 1000
-    times = {"ttl": step.get("ttlMs", 30000) / 1000, "wait": wait}
+    times = options(step, "ttlMs", "waitMs")
     match step["do"]:
         case "close":
             await result(client.close())
-        case "lock":
-            return await hold(step, client.lock(name, mode=step.get("mode", "exclusive"), **times).acquire())
-        case "semaphore":
-            return await hold(step, client.semaphore(name, permits=step.get("permits", 1), **times).acquire())
+        case "lock" | "semaphore":
+            handle = getattr(client, step["do"])(name, **times, **options(step, "mode", "permits"))
+            return await hold(step, handle.try_acquire() if step.get("try") else handle.acquire())
         case "campaign":
-            return await hold(step, client.election(name, **times).campaign())
+            election = client.election(name, **times)
+            return await hold(step, election.try_campaign() if step.get("try") else election.campaign())
         case "once":
             turn = await result(client.once(name, **times).acquire())
             if turn.is_loader:
                 await result(sleep(step.get("busyMs", 0) / 1000))
-                await result(turn.publish(1))
+                await result(turn.publish(1, **options(step, "valueTtlMs")))
             return {"value": turn.value}
         case "spawn":
             names = [step["step"]["name"].replace("{i}", str(number)) for number in range(step["count"])]
@@ -76,7 +87,7 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
             answers = await asyncio.gather(*spawned.pop(step["id"]))
             return {"outcomes": Counter(answer.get("error", "ok") for answer in answers)}
         case "start":
-            await start(client, step["under"], name, times["ttl"])
+            await start(client, step["under"], name, times)
         case "finish":
             may_finish, task = workers.pop(name)
             may_finish.set()
@@ -96,19 +107,23 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
             release = {"release": {"leaseId": leases[name].lease_id}}
             return {"succeeded": (await result(client.transaction([release]))).succeeded}
         case "increment":
-            return {"value": await result(client.counter(name).increment(step.get("by", 1)))}
+            return {"value": await result(client.counter(name).increment(**options(step, "by")))}
         case "counter":
-            return {"value": (await result(client.counter(name).get(at_least=step.get("atLeast"), wait=wait))).value}
+            return {"value": (await result(client.counter(name).get(**options(step, "atLeast", "waitMs")))).value}
         case "put":
-            await result(client.config(step["key"]).put(step["value"], etag=step.get("etag")))
+            await result(client.config(step["key"]).put(step["value"], **options(step, "etag")))
         case "get":
             return dict(vars(await result(client.config(step["key"]).get())))
         case "enqueue":
-            options = {"group_id": step.get("groupId"), "deduplication_key": step.get("deduplicationKey")}
-            sent = client.queue(name).enqueue(step["body"], traceparent=step.get("traceparent"), **options)
+            sent = client.queue(name).enqueue(
+                step["body"], **options(step, "groupId", "deduplicationKey", "traceparent")
+            )
             return {"duplicate": (await result(sent)).duplicate}
+        case "enqueueAll":
+            batch = [NewMessage(**options(one, "body", "groupId", "deduplicationKey")) for one in step["messages"]]
+            return {"duplicates": [one.duplicate for one in await result(client.queue(name).enqueue_all(batch))]}
         case "dequeue":
-            return {"count": len(await result(client.queue(name).dequeue(wait=wait)))}
+            return {"count": len(await result(client.queue(name).dequeue(**options(step, "waitMs"))))}
         case "consume":
             await start_consumer(client, step)
         case "ack":
@@ -118,14 +133,16 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
             return await consume(client, step)
         case "take":
             limit = client.rate_limit(name, step["limit"], step["windowMs"] / 1000)
-            return dict(vars(await result(limit.take(wait=wait))))
+            return dict(vars(await result(limit.take(**options(step, "waitMs")))))
         case "locks":
-            return {"names": [lock.name for lock in await result(client.locks(step.get("prefix")))]}
+            return {"names": [lock.name for lock in await result(client.locks(**options(step, "prefix")))]}
     return {}
 
 
 async def hold(step: dict[str, Any], acquiring: Any) -> dict[str, Any]:
     lease = await result(acquiring)
+    if lease is None:
+        return {"acquired": False}
     if "holdMs" in step:
         await result(sleep(step["holdMs"] / 1000))
         await result(lease.release())
@@ -134,7 +151,7 @@ async def hold(step: dict[str, Any], acquiring: Any) -> dict[str, Any]:
     return {"fencingToken": lease.fencing_token}
 
 
-async def start(client: Any, under: str, name: str, ttl: float) -> None:
+async def start(client: Any, under: str, name: str, times: dict[str, Any]) -> None:
     started, may_finish = threading.Event(), threading.Event()
 
     def work(lease: Any, *_: object) -> None:
@@ -150,20 +167,24 @@ async def start(client: Any, under: str, name: str, ttl: float) -> None:
 
     def run() -> None:
         if under == "campaign":
-            client.run_while_leader(name, work, ttl=ttl)
+            client.run_while_leader(name, work, **times)
         else:
-            with getattr(client, under)(name, ttl=ttl) as lease:
+            with getattr(client, under)(name, **times) as lease:
                 work(lease)
 
     async def run_async() -> None:
         if under == "campaign":
-            await client.run_while_leader(name, work_async, ttl=ttl)
+            await client.run_while_leader(name, work_async, **times)
         else:
-            async with getattr(client, under)(name, ttl=ttl) as lease:
+            async with getattr(client, under)(name, **times) as lease:
                 await work_async(lease)
 
-    workers[name] = (may_finish, asyncio.create_task(run_async() if USE_ASYNCIO else asyncio.to_thread(run)))
+    task = asyncio.create_task(run_async() if USE_ASYNCIO else asyncio.to_thread(run))
+    task.add_done_callback(lambda _: started.set())
+    workers[name] = (may_finish, task)
     await asyncio.to_thread(started.wait)
+    if task.done():
+        await task
 
 
 async def start_consumer(client: Any, step: dict[str, Any]) -> None:
@@ -182,8 +203,7 @@ async def start_consumer(client: Any, step: dict[str, Any]) -> None:
 
     async def run() -> None:
         handler = handle if USE_ASYNCIO else handle_blocking
-        timeout = step.get("shutdownTimeoutMs", 20000) / 1000
-        await result(client.queue(step["name"]).consume(handler, shutdown_timeout=timeout))
+        await result(client.queue(step["name"]).consume(handler, **options(step, "shutdownTimeoutMs")))
 
     consumers.append(in_background(run()))
     await asyncio.to_thread(started.wait)
@@ -213,10 +233,8 @@ async def consume(client: Any, step: dict[str, Any]) -> dict[str, Any]:
         asyncio.run_coroutine_threadsafe(stop_after_increment(), asyncio.get_running_loop())
     elif "stopAfter" in step:
         threading.Thread(target=asyncio.run, args=(stop_after_increment(),)).start()
-    retry_delay = step["retryDelayMs"] / 1000 if "retryDelayMs" in step else None
-    lease = step.get("leaseMs", 30000) / 1000
-    queue, concurrency = client.queue(step["name"]), step.get("concurrency", 1)
-    await result(queue.consume(handle, concurrency=concurrency, lease=lease, retry_delay=retry_delay, stop=stop))
+    queue = client.queue(step["name"])
+    await result(queue.consume(handle, stop=stop, **options(step, "concurrency", "leaseMs", "retryDelayMs")))
     return {"bodies": bodies, **last}
 
 
@@ -255,9 +273,7 @@ async def main() -> None:
         nonlocal client
         if step["do"] != "open":
             return await execute_cancellable(client, step)
-        timeout = step.get("retryTimeoutMs", 30000) / 1000
-        key, key_file, owner = step.get("key"), step.get("keyFile"), step.get("owner")
-        client = client_type(step["urls"], key=key, key_file=key_file, owner=owner, retry_timeout=timeout)
+        client = client_type(step["urls"], **options(step, "key", "keyFile", "owner", "retryTimeoutMs"))
         return {}
 
     while line := await asyncio.to_thread(sys.stdin.readline):

@@ -18,7 +18,7 @@ from .support import TIMEOUT, FaultyProxy, async_test, eventually, run_program
     ("call", "count", "files"),
     [
         ("await queue.enqueue(n); await queue.ack(*await queue.dequeue())", 300, 256),
-        ("await client.with_lock(f'burst/{n}', lambda lease: lease.renew(), ttl=600)", 300, 256),
+        ("await client.with_lock(f'burst/{n}', lambda lease: lease.renew(), ttl=600, wait=0)", 300, 256),
         ("await client.with_lock(f'burst/{n}', repr, ttl=600, wait=60)", 600, 256),
     ],
     ids=["messages", "locks", "waits"],

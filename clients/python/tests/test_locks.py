@@ -25,15 +25,15 @@ def test_block_releases_lock_when_it_raises(client: Client) -> None:
 
 def test_held_lock_raises_lock_held_with_its_holders(client: Client) -> None:
     with client.lock("held"), pytest.raises(LockHeld) as error:
-        client.lock("held").acquire()
+        client.lock("held", wait=0).acquire()
     assert len(error.value.problem["holders"]) == 1
 
 
 def test_shared_lock_admits_only_other_shared_holders(client: Client) -> None:
     with client.lock("readers", mode="shared"):
         with pytest.raises(LockHeld):
-            client.lock("readers").acquire()
-        client.lock("readers", mode="shared").acquire().release()
+            client.lock("readers", wait=0).acquire()
+        client.lock("readers", mode="shared", wait=0).acquire().release()
     assert not client.lock("readers").get().held
 
 
@@ -41,7 +41,7 @@ def test_waiter_gets_lock_after_release(client: Client) -> None:
     tokens: list[int] = []
 
     def wait() -> None:
-        with client.lock("queue", wait=TIMEOUT) as lease:
+        with client.lock("queue") as lease:
             tokens.append(lease.fencing_token)
 
     with client.lock("queue") as lease:

@@ -18,7 +18,7 @@ from .support import TIMEOUT, eventually
 
 def test_semaphore_limits_permits_and_keeps_a_permanent_limit(client: Client) -> None:
     with client.semaphore("permits", limit=2, permits=2), pytest.raises(NoPermits):
-        client.semaphore("permits", limit=2).acquire()
+        client.semaphore("permits", limit=2, wait=0).acquire()
     permanent = client.semaphore("permanent")
     permanent.set(2)
     with permanent as lease:
@@ -30,7 +30,7 @@ def test_election_has_one_leader(client: Client) -> None:
     election = client.election("election", candidate="a", value=1)
     leadership = election.campaign()
     with pytest.raises(NotElected):
-        client.election("election", candidate="b").campaign()
+        client.election("election", candidate="b", wait=0).campaign()
     leadership.proclaim({"port": 7000})
     leader = election.get().leader
     assert leader
@@ -126,7 +126,7 @@ def test_config_key_is_deleted_with_its_lease(client: Client) -> None:
 def test_once_has_one_loader(client: Client) -> None:
     with client.once("value") as turn:
         assert turn.is_loader
-        turn.publish([1, 2])
+        turn.publish([1, 2], value_ttl=3600)
     with client.once("value") as turn:
         assert (turn.is_loader, turn.value) == (False, [1, 2])
 

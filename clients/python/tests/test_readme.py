@@ -16,8 +16,8 @@ EXAMPLES = {
     for section in _README.split("\n## ")[1:]
     if (code := re.search(r"^```python\n(.*?)^```", section, re.DOTALL | re.MULTILINE))
 }
-WORKERS = {"Consume a queue": "emails", "An asyncio worker pool": "thumbnails"}
-LEADER, WEB_SERVER, JOB = "Run while leader", "Pre-forking servers", "Run a job once across machines"
+WORKERS = {"Consume a queue": "emails", "asyncio": "thumbnails"}
+LEADER, WEB_SERVER, JOB = "Run while leader", "Lock in a web request", "Run a job once across machines"
 
 
 def example(heading: str, service: LocalService) -> str:

@@ -33,7 +33,7 @@ def test_increment_whose_response_is_lost_is_applied_once(proxy: FaultyProxy) ->
 
 def test_acquire_whose_response_is_lost_holds_the_lock(client: Client, proxy: FaultyProxy) -> None:
     proxy.drops_response_to = b"/acquire"
-    with Client(proxy.url).lock("granted", ttl=600) as lease:
+    with Client(proxy.url).lock("granted", ttl=600, wait=0) as lease:
         assert proxy.received.count(b"/acquire") >= 2
         assert client.lock("granted").verify(lease.fencing_token)
 

@@ -34,7 +34,7 @@ def test_validation_errors_use_python_names_and_seconds(client: Client) -> None:
         (TypeError, lambda client: client.lock(None)),
         (TypeError, lambda client: client.counter(42)),
         (TypeError, lambda client: client.lock("a", ttl="30")),
-        (TypeError, lambda client: client.lock("a", wait=None)),
+        (TypeError, lambda client: client.once("a", wait=None)),
         (TypeError, lambda client: client.lock("a", wait=True)),
         (TypeError, lambda client: client.queue("a").enqueue_all("ab")),
         (TypeError, lambda client: client.queue("a").consume(print, stop=True)),

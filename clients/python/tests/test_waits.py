@@ -5,6 +5,7 @@ import contextlib
 import math
 import subprocess
 import sys
+import threading
 from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -17,6 +18,7 @@ from lockservice import AsyncClient, Client
 from lockservice._cancellation import CancelToken, Notifier
 from lockservice._clock import now
 from lockservice._http.call_limit import CallLimit
+from lockservice._http.long_waits import LongWaits
 from lockservice._http.wait_queues import WaitQueues
 from lockservice._http.wakeup import Wakeup, _Deadlines
 from lockservice.testing import LocalService
@@ -181,3 +183,25 @@ def test_work_for_each_call_does_not_grow_with_the_queues(resources: int) -> Non
     finally:
         sys.settrace(tracer)
     assert not queues._by_resource
+
+
+def test_long_waits_share_one_thread_and_warn_once_a_minute(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    time, closed, others = 0, CancelToken(), set(threading.enumerate())
+    monkeypatch.setattr("lockservice._http.long_waits.now", lambda: time)
+    monkeypatch.setattr(closed, "sleep", lambda _: CancelToken.sleep(closed, 0.01))
+    waits = LongWaits(closed)
+    with contextlib.ExitStack() as calls:
+        calls.callback(closed.cancel)
+        for started_at in (0, 59, 70):
+            time = started_at
+            with waits.tracking("granted"):
+                pass
+            for number in range(100):
+                calls.enter_context(waits.tracking(f"{started_at}/{number}"))
+            (timer,) = (one for one in set(threading.enumerate()) - others if one.name == "lockservice-long-waits")
+            assert timer.daemon
+            time += 10
+            timer.join(TIMEOUT)
+    assert [record.args for record in caplog.records if record.module == "long_waits"] == [("0/0", 10), ("70/0", 10)]

@@ -32,8 +32,12 @@ class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):
     _timeout_code = "not-elected"
 
     async def campaign(self) -> AsyncLeadership:
-        """Becomes the leader. Raises ``NotElected`` if that does not happen within the handle's ``wait``."""
+        """Waits to become the leader. Raises ``NotElected`` if the handle has a ``wait`` and it elapses."""
         return await self._acquire()
+
+    async def try_campaign(self) -> AsyncLeadership | None:
+        """Becomes the leader, or returns None if there already is one. It waits only if the handle has a ``wait``."""
+        return await self._try_acquire()
 
     async def get(self, *, after: int | None = None, wait: Duration = 0) -> ElectionState:
         """Returns the leader and the candidates. Waits up to ``wait`` for a leader whose term exceeds ``after``."""

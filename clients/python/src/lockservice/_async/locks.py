@@ -25,10 +25,15 @@ class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
 
     _collection = "locks"
     _timeout_code = "lock-held"
+    _kind_in_warning = "lock"
 
     async def acquire(self) -> AsyncLockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
+        """Waits for the lock and acquires it. Raises ``LockHeld`` if the handle has a ``wait`` and it elapses."""
         return await self._acquire()
+
+    async def try_acquire(self) -> AsyncLockLease | None:
+        """Acquires the lock, or returns None if it is taken. It waits only if the handle has a ``wait``."""
+        return await self._try_acquire()
 
     async def get(self) -> LockState:
         """Returns the holders and the waiters."""

@@ -24,10 +24,15 @@ class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
 
     _collection = "semaphores"
     _timeout_code = "no-permits"
+    _kind_in_warning = "semaphore"
 
     async def acquire(self) -> AsyncPermitLease:
-        """Acquires the permits. Raises ``NoPermits`` if they are not available within the handle's ``wait``."""
+        """Waits for the permits and acquires them. Raises ``NoPermits`` if the handle has a ``wait`` and it elapses."""
         return await self._acquire()
+
+    async def try_acquire(self) -> AsyncPermitLease | None:
+        """Acquires the permits, or returns None if too few are free. It waits only if the handle has a ``wait``."""
+        return await self._try_acquire()
 
     async def get(self) -> SemaphoreState:
         """Returns the limit, the holders and the waiters. Raises ``NotFound`` if the semaphore does not exist."""

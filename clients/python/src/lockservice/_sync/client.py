@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import threading
-import math
 import os
 import ssl
 from collections.abc import Generator, Callable, Mapping, Sequence
@@ -12,7 +11,7 @@ from dataclasses import replace
 from typing import Any, Literal, TypeVar
 
 from .. import models
-from .._clock import Duration, to_seconds
+from .._clock import Duration, to_seconds, wait_seconds
 from .._http.credentials import Credentials, FilePath
 from .._http.endpoints import Endpoint, Endpoints
 from .._http.messages import keyed_request, with_query
@@ -45,7 +44,12 @@ class Client:
 
     Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``, except for a rate
     limit. A waiting call keeps retrying during an outage until its ``wait`` has elapsed. Any call can raise
-    ``Unavailable`` (the call was not applied) or ``OutcomeUnknown`` (the call may have been applied).
+    ``Unavailable`` (the call was not applied) or ``OutcomeUnknown`` (the call may have been applied). An argument
+    that the client itself rejects raises ``TypeError`` or ``ValueError``.
+
+    To give a call a deadline, use ``asyncio.timeout``, or raise an exception of your own from a signal handler. Do not
+    raise ``TimeoutError`` there: the client takes it for a socket's timeout, and retries. A cancelled acquire is
+    withdrawn in the background. If the withdrawal fails or overtakes the request, the unused lease lasts for its TTL.
 
     Args:
         url: The base URL, which may have a path, or several instances to fail over between, as a list or separated by
@@ -126,7 +130,7 @@ class Client:
         name: str,
         *,
         ttl: Duration = 30,
-        wait: Duration = 0,
+        wait: Duration | None = None,
         mode: models.LockMode = "exclusive",
         lock_delay: Duration | None = None,
         max_hold: Duration | None = None,
@@ -137,7 +141,9 @@ class Client:
         Args:
             name: The lock's name.
             ttl: How long the lock stays held after this process dies, from 0.5 seconds to 24 hours.
-            wait: How long to wait for the lock before raising ``LockHeld``.
+            wait: How long to wait for the lock before ``LockHeld`` is raised, or ``try_acquire`` returns None. By
+                default ``try_acquire`` does not wait, and the other forms wait without limit and log a warning after
+                10 s. ``math.inf`` waits without that warning.
             mode: ``shared`` allows other shared holders.
             lock_delay: How long the lock stays unavailable after its lease has expired without a release.
             max_hold: The time after which the lease ends despite renewals.
@@ -150,7 +156,7 @@ class Client:
     def with_lock(self, name: str, function: Callable[[LockLease], T], **options: Any) -> T:
         """Calls ``function(lease)`` while holding a lock, and returns its result. ``options`` are those of ``lock``.
 
-        Raises ``LockHeld`` if the lock is not available, and ``LeaseLost`` if it was lost during the call.
+        Raises ``LockHeld`` if a given ``wait`` elapses, and ``LeaseLost`` if the lock was lost during the call.
         """
         check_callback(function)
         with self.lock(name, **options) as lease:
@@ -163,7 +169,7 @@ class Client:
         permits: int = 1,
         limit: int | None = None,
         ttl: Duration = 30,
-        wait: Duration = 0,
+        wait: Duration | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> Semaphore:
         """Returns a handle that acquires ``permits`` of a semaphore. See ``lock`` for the other options.
@@ -174,9 +180,15 @@ class Client:
         return Semaphore(self._session, name, ttl, wait, options)
 
     def election(
-        self, name: str, *, candidate: str | None = None, value: Any = None, ttl: Duration = 30, wait: Duration = 0
+        self,
+        name: str,
+        *,
+        candidate: str | None = None,
+        value: Any = None,
+        ttl: Duration = 30,
+        wait: Duration | None = None,
     ) -> Election:
-        """Returns a handle for an election. See ``lock`` for ``ttl`` and ``wait``.
+        """Returns a handle for an election. See ``lock`` for ``ttl`` and ``wait``, but a long wait logs no warning.
 
         ``candidate`` defaults to the client's owner. Observers see the leader's JSON ``value``, such as its address.
         """
@@ -204,7 +216,7 @@ class Client:
         function. See ``election`` for the other options.
         """
         check_callback(function)
-        election = self.election(name, candidate=candidate, value=value, ttl=ttl, wait=math.inf)
+        election = self.election(name, candidate=candidate, value=value, ttl=ttl)
         return run_while_leader(election, function, stop)
 
     def group(
@@ -222,11 +234,12 @@ class Client:
     def once(self, key: str, *, ttl: Duration = 30, wait: Duration = 10) -> Once:
         """Returns a handle for a cached value that one client computes while the other clients wait.
 
-        ``ttl`` is the TTL of the lease that the computing client holds.
+        ``ttl`` is the TTL of the lease that the computing client holds. The value's TTL is ``value_ttl`` of
+        ``publish``.
 
         .. note:: Preview: this API may change in a minor release.
         """
-        return Once(self._session, key, ttl, wait, {})
+        return Once(self._session, key, ttl, wait_seconds(wait), {})
 
     def counter(self, name: str) -> Counter:
         """Returns a handle for a counter."""

@@ -33,8 +33,12 @@ class Election(Acquirable[Leadership], Observable):
     _timeout_code = "not-elected"
 
     def campaign(self) -> Leadership:
-        """Becomes the leader. Raises ``NotElected`` if that does not happen within the handle's ``wait``."""
+        """Waits to become the leader. Raises ``NotElected`` if the handle has a ``wait`` and it elapses."""
         return self._acquire()
+
+    def try_campaign(self) -> Leadership | None:
+        """Becomes the leader, or returns None if there already is one. It waits only if the handle has a ``wait``."""
+        return self._try_acquire()
 
     def get(self, *, after: int | None = None, wait: Duration = 0) -> ElectionState:
         """Returns the leader and the candidates. Waits up to ``wait`` for a leader whose term exceeds ``after``."""

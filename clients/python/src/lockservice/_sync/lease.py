@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import math
 from collections.abc import Callable
 from typing import Any, Generic, TypeVar, cast
 
@@ -12,7 +13,7 @@ from .._clock import Duration, to_ms, to_seconds, wait_seconds
 from .._http.messages import renewing_request
 from .._http.wait_queues import WaitKind
 from .._leases.state import LeaseState
-from ..errors import OutcomeUnknown
+from ..errors import OutcomeUnknown, ServiceError
 from .resource import Resource
 from .runtime import (
     LostEvent,
@@ -133,13 +134,16 @@ class Acquirable(Resource, Generic[LeaseT]):
     _owner_field = "owner"
     _wait_kind = WaitKind.COMPETING
     _timeout_code: str | None = None
+    """The error code for a resource that is taken, or None if the operation never waits."""
+    _kind_in_warning: str | None = None
+    """What the warning about a long wait calls the resource, or None if a long wait is normal."""
 
     def __init__(
         self, session: Session, name: str, ttl: Duration, wait: Duration | None, options: dict[str, Any]
     ) -> None:
         super().__init__(session, name)
         self._options: dict[str, Any] = {**options, "ttlMs": to_ms(to_seconds("ttl", ttl))}
-        self._wait = None if wait is None and self._timeout_code is None else wait_seconds(cast(Duration, wait))
+        self._wait = None if wait is None else wait_seconds(wait)
         self._entered: dict[object, list[LeaseT]] = {}
 
     def __call__(self, function: FunctionT) -> FunctionT:
@@ -173,10 +177,26 @@ class Acquirable(Resource, Generic[LeaseT]):
         lease.__exit__(error_type, error, traceback)
 
     def _acquire(self) -> LeaseT:
+        if self._wait is not None or self._timeout_code is None:
+            return self._request_lease(self._wait)
+        if self._kind_in_warning is None:
+            return self._request_lease(math.inf)
+        with self._session.long_waits.tracking(f"{self._kind_in_warning} {self.name!r}"):
+            return self._request_lease(math.inf)
+
+    def _try_acquire(self) -> LeaseT | None:
+        try:
+            return self._request_lease(self._wait or 0)
+        except ServiceError as error:
+            if error.code != self._timeout_code:
+                raise
+            return None
+
+    def _request_lease(self, wait: float | None) -> LeaseT:
         # The default owner contains the process id, so it is read now: the handle may have been created before a fork.
         body: dict[str, Any] = {self._owner_field: self._session.owner, **self._options}
         path = self._path(self._action)
-        grant, state = self._session.acquire(path, body, self._wait, self._wait_kind, self._timeout_code)
+        grant, state = self._session.acquire(path, body, wait, self._wait_kind, self._timeout_code)
         return self._without_lease(grant) if state is None else self._new_lease(grant, state)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> LeaseT:

@@ -26,10 +26,15 @@ class Lock(Acquirable[LockLease], Observable):
 
     _collection = "locks"
     _timeout_code = "lock-held"
+    _kind_in_warning = "lock"
 
     def acquire(self) -> LockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
+        """Waits for the lock and acquires it. Raises ``LockHeld`` if the handle has a ``wait`` and it elapses."""
         return self._acquire()
+
+    def try_acquire(self) -> LockLease | None:
+        """Acquires the lock, or returns None if it is taken. It waits only if the handle has a ``wait``."""
+        return self._try_acquire()
 
     def get(self) -> LockState:
         """Returns the holders and the waiters."""

@@ -6,9 +6,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from .._clock import Duration
+from .._clock import Duration, to_ms, to_seconds
 from .._http.messages import keyed_request
-from .._json import duration_fields
 from .._leases.state import LeaseState
 from .lease import Acquirable, Lease
 from .resource import Resource
@@ -28,13 +27,13 @@ class Turn(Lease):
         self.is_loader = is_loader
         self.value = value
 
-    def publish(self, value: Any, *, ttl: Duration = 60) -> None:
-        """Passes a JSON value to all waiters, caches it for ``ttl``, and ends the lease.
+    def publish(self, value: Any, *, value_ttl: Duration = 60) -> None:
+        """Passes a JSON value to all waiters, caches it for ``value_ttl``, and ends the lease.
 
         Raises ``LeaseLost`` without publishing if the lease was lost, because the computation may have been cut short.
         """
         self.check()
-        body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
+        body = {"leaseId": self.lease_id, "value": value, "ttlMs": to_ms(to_seconds("value_ttl", value_ttl))}
         request = replace(keyed_request("PUT", self._resource._path(), body), serves_leases=True)
         with self._state.pending_release(), self._state.detecting_loss():
             self._session.send(request)

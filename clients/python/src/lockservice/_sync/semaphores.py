@@ -25,10 +25,15 @@ class Semaphore(Acquirable[PermitLease], Observable):
 
     _collection = "semaphores"
     _timeout_code = "no-permits"
+    _kind_in_warning = "semaphore"
 
     def acquire(self) -> PermitLease:
-        """Acquires the permits. Raises ``NoPermits`` if they are not available within the handle's ``wait``."""
+        """Waits for the permits and acquires them. Raises ``NoPermits`` if the handle has a ``wait`` and it elapses."""
         return self._acquire()
+
+    def try_acquire(self) -> PermitLease | None:
+        """Acquires the permits, or returns None if too few are free. It waits only if the handle has a ``wait``."""
+        return self._try_acquire()
 
     def get(self) -> SemaphoreState:
         """Returns the limit, the holders and the waiters. Raises ``NotFound`` if the semaphore does not exist."""

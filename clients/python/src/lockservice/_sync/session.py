@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from .._cancellation import CancelToken
 from .._clock import now, to_ms
 from .._http.endpoints import Endpoints
+from .._http.long_waits import LongWaits
 from .._http.messages import Request, lease_request, with_query
 from .._http.transport import Transport
 from .._http.wait_queues import WaitKind
@@ -56,6 +57,7 @@ class _ProcessState:
     def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
         self.transport = Transport(endpoints, retry_timeout)
         self.waits = Waits(self.transport)
+        self.long_waits = LongWaits(self.transport.closed)
         self.lease_manager = LeaseManager(endpoints, retry_timeout)
         self.consumers = Consumers()
 
@@ -89,6 +91,10 @@ class Session:
     @property
     def waits(self) -> Waits:
         return self._of_this_process().waits
+
+    @property
+    def long_waits(self) -> LongWaits:
+        return self._of_this_process().long_waits
 
     @property
     def consumers(self) -> Consumers:
