@@ -42,9 +42,8 @@ type call struct {
 	usedRetryTime time.Duration
 	// minRetryTime is the wait that a try stands in for. The try is retried for at least that long.
 	minRetryTime time.Duration
-	// onAbandoned is called if the caller cancels a call that may have been applied. The function replay resends it with the same
-	// idempotency key and without waiting, so its response reveals what was granted.
-	onAbandoned func(replay func() (response, error))
+	// onAbandoned is called if the caller cancels a call that may have been applied. The response to replay reveals what was granted.
+	onAbandoned func(replay call)
 }
 
 func (c call) routingPath() string {
@@ -117,6 +116,11 @@ func (c call) withShorterWait(wait time.Duration) call {
 	return c.with("Prefer", fmt.Sprintf("heartbeat, wait=%d", roundUp(shorter(wait, maxWait), time.Second)))
 }
 
+// replay returns a copy of a sent call that has the same idempotency key and body, does not wait, and starts its retries afresh.
+func (c call) replay() call {
+	return call{method: c.method, path: c.path, body: c.body, header: c.header}.withShorterWait(0)
+}
+
 // encode returns a copy of the call with its body serialized to a []byte.
 func (c call) encode() (call, error) {
 	path, _, hasQuery := strings.Cut(c.path, "?")
@@ -164,6 +168,9 @@ func (c call) bytes() []byte {
 	body, _ := c.body.([]byte)
 	return body
 }
+
+// A sender sends a call with the context and the limits that its creator has chosen.
+type sender func(call) (response, error)
 
 // A response belongs to the last attempt of a call.
 type response struct {

@@ -2,6 +2,10 @@ package lockservice_test
 
 import (
 	"context"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,4 +51,45 @@ func TestStoppingConsumerGivesUpItsAckDuringAnOutage(t *testing.T) {
 	eventually(t, "the consumer has stopped", func() bool { return len(results) == 2 })
 	expectError(t, <-results, lockservice.ErrOutcomeUnknown)
 	expectError(t, <-results, nil)
+}
+
+func TestStuckWithdrawalsAreLimitedAndBlockNeitherHoldersNorConsumersNorClose(t *testing.T) {
+	t.Parallel()
+	type cancelKey struct{}
+	cancelledOnceSent := func() context.Context {
+		call, cancel := context.WithCancel(ctx)
+		return context.WithValue(call, cancelKey{}, cancel)
+	}
+	var replays, nacks atomic.Int32
+	c := clientWith(t, lockservice.Options{RetryTimeout: time.Hour}, func(request *http.Request) (int, string) {
+		if cancel, ok := request.Context().Value(cancelKey{}).(context.CancelFunc); ok {
+			cancel()
+			return http.StatusGatewayTimeout, ""
+		}
+		switch request.URL.Path {
+		case "/v1/locks/cancelled/acquire":
+			replays.Add(1)
+			return http.StatusOK, `{"leaseId":"stuck","ttlMs":3600000}`
+		case "/v1/leases/release":
+			if body, _ := io.ReadAll(request.Body); strings.Contains(string(body), "stuck") {
+				return http.StatusGatewayTimeout, ""
+			}
+		case "/v1/queues/n/dequeue":
+			return http.StatusOK, `{"messages":[{"leaseId":"m"}]}`
+		case "/v1/queues/n/nack":
+			nacks.Add(1)
+		}
+		return http.StatusOK, grant
+	})
+	for i := 0; i < 200; i++ {
+		expectError(t, errorOf(c.Lock("cancelled").Acquire(cancelledOnceSent())), context.Canceled)
+	}
+	eventually(t, "all slots are in use", func() bool { return replays.Load() >= 64 })
+
+	expectError(t, c.WithLock(ctx, "n", func(ctx context.Context, lease *lockservice.Lease) error { return lease.Renew(ctx) }), nil)
+	expectError(t, c.Queue("n").Consume(cancelledOnceSent(), func(context.Context, *lockservice.Message) error { return nil }), nil)
+	c.Close()
+	if replays.Load() != 64 || nacks.Load() != 1 {
+		t.Errorf("%d acquires were withdrawn, and %d messages were returned.", replays.Load(), nacks.Load())
+	}
 }

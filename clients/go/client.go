@@ -3,7 +3,7 @@
 // A held lock, permit, leadership or group membership is a [Lease]. The client renews it in the background until it is released, and
 // cancels its context before another client can get the resource.
 //
-// Methods with a variadic options parameter take at most one value, which may be nil. If several are given, the last one is used.
+// Methods with a variadic options parameter take at most one value, which may be nil. A second value is an error.
 // A reason parameter is recorded in the service's audit log, and may be empty.
 package lockservice
 
@@ -51,10 +51,10 @@ type Options struct {
 	// A write whose duplicate could do harm, such as an increment, is retried for at most 110 s after an attempt with an unknown outcome.
 	// Default: 30 s.
 	RetryTimeout time.Duration
-	// Logger receives warnings about outages, failed handlers and lost leases. Default: the standard logger.
+	// Logger receives warnings about outages, long waits, failed handlers and lost leases. Default: the standard logger.
 	Logger Logger
-	// HTTPClient sends the requests, for example with custom TLS settings. Its Timeout and CheckRedirect are ignored. The default honors
-	// HTTP_PROXY, HTTPS_PROXY and NO_PROXY, except for loopback addresses.
+	// HTTPClient sends the requests, for example with custom TLS settings. Its Timeout and CheckRedirect are ignored. It replaces the
+	// certificate files and the connect timeout. The default honors HTTP_PROXY, HTTPS_PROXY and NO_PROXY, except for loopback addresses.
 	HTTPClient *http.Client
 }
 
@@ -75,7 +75,10 @@ type Client struct {
 
 // New creates a client. It connects on its first call.
 func New(options ...*Options) (*Client, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
 	if o.RetryTimeout < 0 {
 		return nil, fmt.Errorf("lockservice: RetryTimeout must not be negative, but is %v", o.RetryTimeout)
 	}
@@ -118,6 +121,7 @@ func New(options ...*Options) (*Client, error) {
 //
 // The lease of a function that the client runs, as in [Client.WithLock] or [Lease.Run], is renewed until that function returns, and is
 // then released. Close waits up to 5 s for such functions, unless one of them is its caller. All other leases are released at once.
+// Close also waits up to 10 s in total for the release of leases that may have been granted to cancelled calls.
 func (c *Client) Close() {
 	c.beginClose()
 	if !isInside((*consumer).process) {
@@ -153,15 +157,15 @@ func baseURLs(urls []string) ([]string, error) {
 	return trimmed, nil
 }
 
-// optionsOf returns a copy of the last options that are not nil, or the zero value.
-func optionsOf[T any](options []*T) T {
-	var result T
-	for _, one := range options {
-		if one != nil {
-			result = *one
-		}
+// optionsOf returns a copy of a call's options, or the zero value if there are none.
+func optionsOf[T any](options []*T) (result T, err error) {
+	if len(options) > 1 {
+		return result, fmt.Errorf("lockservice: got %d values of %T; set all the options in one value", len(options), result)
 	}
-	return result
+	if len(options) == 1 && options[0] != nil {
+		result = *options[0]
+	}
+	return result, nil
 }
 
 func orDefault[T comparable](value, fallback T) T {

@@ -66,7 +66,10 @@ type ConfigOptions struct {
 
 // Put stores a []byte as raw bytes, and any other value as JSON.
 func (c *Config) Put(ctx context.Context, value any, options ...*ConfigOptions) (ConfigState, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return ConfigState{}, err
+	}
 	query := []string{"comment", o.Comment}
 	if o.Lease != nil {
 		query = append(query, "leaseId", o.Lease.ID())

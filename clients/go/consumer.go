@@ -53,9 +53,13 @@ type ConsumeOptions struct {
 //
 // The handler's context has the values of ctx but does not end with it, so that a shutdown lets the handler finish. It ends with the cause
 // [ErrLeaseLost] if the message's lease is lost. The message is then redelivered even if the handler returns nil, and OnError receives
-// [ErrLeaseLost]. A handler that gives up early for any other reason, such as a shutdown, must return an error.
+// [ErrLeaseLost]. A handler that gives up early for any other reason, such as a shutdown, must return an error. If the handler
+// acknowledges its message in a transaction, its context ends with the cause [ErrReleased].
 func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Message) error, options ...*ConsumeOptions) error {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return err
+	}
 	o.Concurrency, o.Lease = orDefault(o.Concurrency, 1), orDefault(o.Lease, defaultMessageLease)
 	switch {
 	case handle == nil:

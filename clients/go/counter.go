@@ -33,7 +33,10 @@ type IncrementOptions struct {
 // Increment adds by, which may be negative, and returns the new value. It creates the counter if necessary, and fails with
 // [ErrCounterOutOfRange] if the result would be out of bounds.
 func (c *Counter) Increment(ctx context.Context, by int64, options ...*IncrementOptions) (int64, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return 0, err
+	}
 	body := omitZero(Object{"min": o.Min, "max": o.Max, "initial": o.Initial, "ttlMs": option("TTL", o.TTL)})
 	body["by"] = by
 	reply, err := sendJSON[struct{ Value int64 }](ctx, c.client.requester, c.post("increment", body, 0))
@@ -63,19 +66,22 @@ type SetCounterOptions struct {
 
 // Set sets the counter's value and replaces its TTL.
 func (c *Counter) Set(ctx context.Context, value int64, options ...*SetCounterOptions) (CounterState, error) {
-	return sendJSON[CounterState](ctx, c.client.requester, c.set(value, optionsOf(options)))
+	return c.set(ctx, value, "", options)
 }
 
 // SetIf is like [Counter.Set], but fails with [ErrPreconditionFailed] unless the counter still has the given version.
 func (c *Counter) SetIf(ctx context.Context, version, value int64, options ...*SetCounterOptions) (CounterState, error) {
-	call := c.set(value, optionsOf(options)).with("If-Match", fmt.Sprintf(`"%d"`, version))
-	return sendJSON[CounterState](ctx, c.client.requester, call)
+	return c.set(ctx, value, fmt.Sprintf(`"%d"`, version), options)
 }
 
-func (c *Counter) set(value int64, o SetCounterOptions) call {
+func (c *Counter) set(ctx context.Context, value int64, etag string, options []*SetCounterOptions) (CounterState, error) {
+	o, err := optionsOf(options)
+	if err != nil {
+		return CounterState{}, err
+	}
 	body := omitZero(Object{"ttlMs": option("TTL", o.TTL)})
 	body["value"] = value
-	return c.put(body)
+	return sendJSON[CounterState](ctx, c.client.requester, c.put(body).with("If-Match", etag))
 }
 
 // Remove deletes the counter.

@@ -28,20 +28,28 @@ type ElectionOptions struct {
 	Value any
 	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait limits the wait. By default, the call waits until its context ends.
+	// Wait limits the wait. By default, Campaign waits until its context ends, and TryCampaign does not wait. A negative value does not
+	// wait either.
 	Wait time.Duration
 }
 
 // Campaign waits until this client is the leader or the context ends, and retries through outages. The lease's fencing token is the
 // term, and releasing the lease resigns. It fails with [ErrNotElected] if the Wait option elapses.
 func (e *Election) Campaign(ctx context.Context, options ...*ElectionOptions) (*Lease, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
 	return e.campaign(ctx, o, orDefault(o.Wait, Forever))
 }
 
-// TryCampaign is like [Election.Campaign], but fails with [ErrNotElected] at once if there is a leader.
+// TryCampaign is like [Election.Campaign], but waits only if the Wait option is set. It fails with [ErrNotElected] if there is a leader.
 func (e *Election) TryCampaign(ctx context.Context, options ...*ElectionOptions) (*Lease, error) {
-	return e.campaign(ctx, optionsOf(options), 0)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	return e.campaign(ctx, o, o.Wait)
 }
 
 // RunWhileLeader waits to become the leader and calls lead. If leadership is lost, it cancels lead's context with the cause
@@ -53,8 +61,12 @@ func (e *Election) RunWhileLeader(ctx context.Context, lead func(context.Context
 	if lead == nil {
 		return errors.New("lockservice: the function is nil")
 	}
+	o, err := optionsOf(options)
+	if err != nil {
+		return err
+	}
 	for {
-		wasLost, err := e.runTerm(ctx, lead, optionsOf(options))
+		wasLost, err := e.runTerm(ctx, lead, o)
 		if ctx.Err() != nil && (wasLost || errors.Is(err, ctx.Err()) || errors.Is(err, Cause(ctx))) {
 			return nil
 		}
@@ -110,8 +122,8 @@ func (e *Election) GetAfter(ctx context.Context, term int64, wait time.Duration)
 	return sendJSON[ElectionState](ctx, e.client.requester, e.get(wait, "after", formatNonZero(term)))
 }
 
-// ForceRelease revokes the leader's lease. Stop the leader first, since it may not notice at once.
-func (e *Election) ForceRelease(ctx context.Context, reason string) error {
+// Depose revokes the leader's lease. Stop the leader first, since it may not notice at once.
+func (e *Election) Depose(ctx context.Context, reason string) error {
 	return e.remove(ctx, "reason", reason)
 }
 

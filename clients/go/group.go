@@ -39,7 +39,10 @@ type GroupOptions struct {
 
 // Join joins the group until the lease is released. Joining with the name of an existing member replaces that member.
 func (g *Group) Join(ctx context.Context, options ...*GroupOptions) (*Lease, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
 	body := omitZero(Object{"member": orDefault(o.Member, g.client.owner), "weight": o.Weight, "ttlMs": option("TTL", o.TTL)})
 	body["data"] = o.Data
 	return g.client.leases.acquire(ctx, leaseRequest(g.path("join"), body, 0))
@@ -82,7 +85,10 @@ type AssignmentOptions struct {
 
 // Assignment returns the member's partitions. All members must pass the same total number of partitions.
 func (g *Group) Assignment(ctx context.Context, membership *Lease, partitions int, options ...*AssignmentOptions) (Assignment, error) {
-	o := optionsOf(options)
+	o, err := optionsOf(options)
+	if err != nil {
+		return Assignment{}, err
+	}
 	body := omitZero(Object{"partitions": partitions, "released": o.Released, "after": o.After})
 	var assignment Assignment
 	result, err := g.client.leases.sendAsHolder(ctx, membership, leaseRequest(g.path("assignment"), body, o.Wait))

@@ -178,3 +178,9 @@ func TestCancellingWatchDoesNotFailOver(t *testing.T) {
 		t.Error("The client failed over.")
 	}
 }
+
+func TestWithdrawalThatStaysQueuedIsDropped(t *testing.T) {
+	w := newWithdrawals(nil)
+	w.slots, w.maxQueueTime = nil, time.Millisecond
+	w.runInTurn(func(sender) { t.Error("The withdrawal ran without a slot.") })
+}

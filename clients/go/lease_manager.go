@@ -16,12 +16,16 @@ const (
 	rejectedStreamDelay = 5 * time.Minute
 	// closeTimeout is how long closing the client waits for the work under its leases.
 	closeTimeout = 5 * time.Second
+	// longWait is when an acquire without the Wait option logs a warning.
+	longWait = 10 * time.Second
 )
 
 // A leaseManager acquires, renews and releases the leases of one client.
 type leaseManager struct {
-	requester *requester
-	renewer   *renewer
+	requester   *requester
+	renewer     *renewer
+	withdrawals *withdrawals
+	longWaitLog throttle
 	// pending counts the acquisitions and cleanups in flight, which close waits for.
 	pending activity
 	// work counts the application's functions that are running under a lease.
@@ -31,7 +35,7 @@ type leaseManager struct {
 }
 
 func newLeaseManager(r *requester) *leaseManager {
-	m := &leaseManager{requester: r}
+	m := &leaseManager{requester: r, withdrawals: newWithdrawals(r)}
 	m.renewer = newRenewer(maxLeasesPerRequest, func(ids []string, resendAt time.Duration) (expiries, error) {
 		return readRenewal(r.sendRenewal(renewCall(ids), resendAt))
 	})
@@ -60,11 +64,22 @@ func (m *leaseManager) acquire(ctx context.Context, call call) (*Lease, error) {
 	return lease, err
 }
 
+// warnOfLongWait logs a warning after longWait, unless the timer is stopped first. A program would otherwise hang silently, for example
+// if it acquires a lock that it already holds.
+func (m *leaseManager) warnOfLongWait(kind, name string) *time.Timer {
+	return time.AfterFunc(longWait, func() {
+		if m.longWaitLog.allow(time.Minute) {
+			const format = "lockservice: still waiting for %s %q after %.0f s; pass the Wait option to set a limit"
+			m.requester.logger.Printf(format, kind, name, longWait.Seconds())
+		}
+	})
+}
+
 // request is like acquire, for a request that the service may satisfy without granting a lease.
 func (m *leaseManager) request(ctx context.Context, call call) (lease *Lease, result response, err error) {
 	defer m.pending.begin()()
 	path, wait := call.path, longer(call.wait, 0)
-	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, path) }
+	call.onAbandoned = m.releaseAbandoned
 	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
 		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
 			if result, err = m.requester.send(ctx, call); err == nil {
@@ -188,21 +203,21 @@ func (m *leaseManager) release(lease *Lease) bool {
 func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration, route string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), remaining)
 	defer cancel()
-	call := endLease("/v1/leases/release", Object{"leaseIds": ids})
-	call.route = route
 	var reply struct{ Lost []string }
-	result, err := m.requester.send(ctx, call)
+	result, err := m.requester.send(ctx, releaseCall(ids, route))
 	// If the release was retried, "lost" may only mean that the first attempt already released the leases.
 	return err != nil || result.mayBeDuplicate || result.decode(&reply) != nil || len(reply.Lost) == 0
 }
 
 // releaseAbandoned releases a lease that may have been granted after the caller stopped waiting.
-func (m *leaseManager) releaseAbandoned(replay func() (response, error), route string) {
+func (m *leaseManager) releaseAbandoned(replay call) {
 	m.inBackground(func() {
-		var g grant
-		if result, err := replay(); err == nil && result.decode(&g) == nil && g.LeaseID != "" {
-			m.releaseIDs([]string{g.LeaseID}, milliseconds(g.TTLMs), route)
-		}
+		m.withdrawals.runInTurn(func(send sender) {
+			var g grant
+			if result, err := send(replay); err == nil && result.decode(&g) == nil && g.LeaseID != "" {
+				_, _ = send(releaseCall([]string{g.LeaseID}, replay.path))
+			}
+		})
 	})
 }
 
@@ -218,6 +233,7 @@ func (m *leaseManager) inBackground(cleanup func()) {
 // close ends all leases, and releases those that have no work. The requester is already closed, so an acquisition that adds its lease too
 // late for this function releases that lease itself.
 func (m *leaseManager) close() {
+	time.AfterFunc(cleanupTimeout, m.withdrawals.abort)
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	leases := m.renewer.leases()
@@ -262,6 +278,12 @@ func (m *leaseManager) watchRevocations(ctx context.Context) {
 			return err
 		})
 	}
+}
+
+func releaseCall(ids []string, route string) call {
+	call := endLease("/v1/leases/release", Object{"leaseIds": ids})
+	call.route = route
+	return call
 }
 
 func renewCall(ids []string) call {

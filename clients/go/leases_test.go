@@ -93,7 +93,7 @@ func TestRunWhileLeaderCampaignsAgainAfterLossAndResignsOnReturn(t *testing.T) {
 		if terms = append(terms, leadership.FencingToken()); len(terms) == 2 {
 			return finished
 		}
-		expectError(t, election.ForceRelease(ctx, ""), nil)
+		expectError(t, election.Depose(ctx, ""), nil)
 		<-work.Done()
 		expectError(t, lockservice.Cause(work), lockservice.ErrLeaseLost)
 		return work.Err()
@@ -151,7 +151,7 @@ func TestCloseKeepsTheLeaseOfAComputationUntilItReturns(t *testing.T) {
 		expectError(t, lockservice.Cause(work), lockservice.ErrClosed)
 		expectError(t, client.Once("closing").Get(ctx, &value, compute, &lockservice.OnceOptions{Wait: time.Second}), lockservice.ErrNotLoaded)
 		return 1, nil
-	}, &lockservice.OnceOptions{Lease: time.Hour}), lockservice.ErrClosed)
+	}, &lockservice.OnceOptions{TTL: time.Hour}), lockservice.ErrClosed)
 
 	if err := client.Once("closing").Get(ctx, &value, compute, &lockservice.OnceOptions{Wait: timeout}); err != nil || value != 2 {
 		t.Errorf("%d: %v", value, err)

@@ -33,7 +33,8 @@ func (c *Client) Locks(ctx context.Context, prefix string) ([]LockState, error) 
 type LockOptions struct {
 	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait limits the wait. By default, the call waits until its context ends.
+	// Wait limits the wait. By default, Acquire waits until its context ends and logs a warning after 10 s, and TryAcquire does not wait.
+	// [Forever] waits without that warning, and a negative value does not wait.
 	Wait time.Duration
 	// Mode is [Exclusive] by default.
 	Mode LockMode
@@ -48,13 +49,24 @@ type LockOptions struct {
 // Acquire waits until it gets the lock or the context ends, and retries through outages. It fails with [ErrLockHeld] if the Wait option
 // elapses. The context only bounds the wait: the lock is held until the lease is released.
 func (l *Lock) Acquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
-	o := optionsOf(options)
-	return l.acquire(ctx, o, orDefault(o.Wait, Forever))
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	if o.Wait == 0 {
+		o.Wait = Forever
+		defer l.client.leases.warnOfLongWait("lock", l.name).Stop()
+	}
+	return l.acquire(ctx, o)
 }
 
-// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free.
+// TryAcquire is like [Lock.Acquire], but waits only if the Wait option is set. It fails with [ErrLockHeld] if the lock is not free.
 func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
-	return l.acquire(ctx, optionsOf(options), 0)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	return l.acquire(ctx, o)
 }
 
 // WithLock acquires a lock as [Lock.Acquire] does, and calls work as [Lease.Run] does: work's context ends if the lock is lost or the
@@ -70,12 +82,12 @@ func (c *Client) WithLock(ctx context.Context, name string, work func(context.Co
 	return lease.Run(ctx, work)
 }
 
-func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (*Lease, error) {
+func (l *Lock) acquire(ctx context.Context, o LockOptions) (*Lease, error) {
 	body := omitZero(Object{
 		"owner": l.client.owner, "ttlMs": option("TTL", o.TTL), "mode": o.Mode, "metadata": o.Metadata,
 		"lockDelayMs": option("LockDelay", o.LockDelay), "maxHoldMs": option("MaxHold", o.MaxHold),
 	})
-	return l.client.leases.acquire(ctx, leaseRequest(l.path("acquire"), body, wait).withWaitKind(competingWait))
+	return l.client.leases.acquire(ctx, leaseRequest(l.path("acquire"), body, o.Wait).withWaitKind(competingWait))
 }
 
 // Get returns the lock's holders and waiters.

@@ -21,10 +21,10 @@ func (c *Client) Once(key string) *Once {
 
 // OnceOptions configures [Once.Get].
 type OnceOptions struct {
-	// TTL is how long the computed value is cached. Default: 1 min.
+	// ValueTTL is how long the computed value is cached. Default: 1 min.
+	ValueTTL time.Duration
+	// TTL is how long the lease lasts without renewal. If this process dies, another client then takes over the computation. Default: 30 s.
 	TTL time.Duration
-	// Lease is how long until another client takes over the computation if this process dies. Default: 30 s.
-	Lease time.Duration
 	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
 }
@@ -36,12 +36,15 @@ type OnceOptions struct {
 // The context passed to compute comes from [Lease.Context]. If that context ends before compute returns, the result is not stored. Get then
 // returns compute's own error if there is one, and otherwise [ErrLeaseLost], [ErrClosed] or the error of ctx.
 func (o *Once) Get(ctx context.Context, value any, compute func(context.Context) (any, error), options ...*OnceOptions) error {
-	settings := optionsOf(options)
-	// Validate the TTL now. It is sent only after compute has run, so rejecting it then would waste the computation.
-	if err := option("TTL", settings.TTL).check(); err != nil {
+	settings, err := optionsOf(options)
+	if err != nil {
 		return err
 	}
-	body := omitZero(Object{"owner": o.client.owner, "ttlMs": option("Lease", settings.Lease)})
+	// Validate ValueTTL now. It is sent only after compute has run, so rejecting it then would waste the computation.
+	if err := option("ValueTTL", settings.ValueTTL).check(); err != nil {
+		return err
+	}
+	body := omitZero(Object{"owner": o.client.owner, "ttlMs": option("TTL", settings.TTL)})
 	var reply struct{ Value json.RawMessage }
 	call := leaseRequest(o.path(), body, longer(orDefault(settings.Wait, Forever), 1)).withWaitKind(competingWait)
 	lease, result, err := o.client.leases.request(ctx, call)
@@ -50,7 +53,7 @@ func (o *Once) Get(ctx context.Context, value any, compute func(context.Context)
 	}
 	if lease != nil {
 		err, _ = lease.run(ctx, func(context.Context, *Lease) (err error) {
-			reply.Value, err = o.publish(ctx, lease, compute, settings.TTL)
+			reply.Value, err = o.publish(ctx, lease, compute, settings.ValueTTL)
 			return err
 		})
 		if err != nil {

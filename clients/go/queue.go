@@ -36,7 +36,7 @@ func (c *Client) Queues(ctx context.Context, prefix string) ([]QueueState, error
 	return list[QueueState](ctx, c.requester, "/v1/queues", "prefix", prefix)
 }
 
-// MessageOptions configures [Queue.Enqueue].
+// MessageOptions configures one message of [Queue.Enqueue] or [Queue.EnqueueAll].
 type MessageOptions struct {
 	// Priority is from 0 to 9. Higher priorities are delivered first.
 	Priority int
@@ -50,7 +50,7 @@ type MessageOptions struct {
 	GroupID string
 }
 
-// EnqueueResult is the result of [Queue.Enqueue].
+// EnqueueResult is the result of enqueuing one message.
 type EnqueueResult struct {
 	// MessageID is the id of the message, or of the original if the message is a duplicate.
 	MessageID string `json:"messageId"`
@@ -58,26 +58,59 @@ type EnqueueResult struct {
 	Duplicate bool `json:"duplicate"`
 }
 
-// Enqueue enqueues body as JSON. It fails with [ErrQueueFull] if the queue has reached its maximum length. It sends nothing if JSON
-// would lose data, as for a struct without exported fields or a string that is not valid UTF-8.
-func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (EnqueueResult, error) {
-	o := optionsOf(options)
-	message := omitZero(Object{
+// An OutgoingMessage is one message of [Queue.EnqueueAll].
+type OutgoingMessage struct {
+	// Body is sent as JSON, as in [Queue.Enqueue].
+	Body    any
+	Options MessageOptions
+}
+
+func (m OutgoingMessage) fields() Object {
+	o := m.Options
+	fields := omitZero(Object{
 		"priority": o.Priority, "delayMs": o.Delay, "ttlMs": option("TTL", o.TTL),
 		"deduplicationKey": o.DeduplicationKey, "groupId": o.GroupID,
 	})
-	message["body"] = body
-	return sendJSON[EnqueueResult](ctx, q.client.requester, q.enqueueCall(message))
+	fields["body"] = m.Body
+	return fields
 }
 
-// EnqueueAll enqueues up to 100 messages, all or none, and returns their ids.
-func (q *Queue) EnqueueAll(ctx context.Context, bodies ...any) ([]string, error) {
-	messages := make([]Object, len(bodies))
-	for i, body := range bodies {
-		messages[i] = Object{"body": body}
+// Enqueue enqueues body as JSON. It fails with [ErrQueueFull] if the queue has reached its maximum length.
+//
+// Only exported fields are sent. Like every call that takes a value, Enqueue fails before it sends anything if the value contains:
+//   - a struct that has data but no exported fields, such as most errors, or a big.Int instead of a *big.Int;
+//   - a struct that would be encoded as only its embedded field, as happens with an embedded time.Time;
+//   - fields or map keys whose JSON names collide, a string that is not valid UTF-8, NaN or an infinity.
+func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (EnqueueResult, error) {
+	o, err := optionsOf(options)
+	if err != nil {
+		return EnqueueResult{}, err
 	}
-	reply, err := sendJSON[struct{ MessageIDs []string }](ctx, q.client.requester, q.enqueueCall(Object{"messages": messages}))
-	return reply.MessageIDs, err
+	return sendJSON[EnqueueResult](ctx, q.client.requester, q.enqueueCall(OutgoingMessage{body, o}.fields()))
+}
+
+// EnqueueAll enqueues 1 to 100 messages, all or none, and returns their results in the same order. It fails as [Queue.Enqueue] does.
+func (q *Queue) EnqueueAll(ctx context.Context, messages []OutgoingMessage) ([]EnqueueResult, error) {
+	batch := make([]Object, len(messages))
+	for i, message := range messages {
+		if err := option("TTL", message.Options.TTL).check(); err != nil {
+			return nil, err
+		}
+		batch[i] = message.fields()
+	}
+	type batchReply struct {
+		MessageIDs []string
+		Duplicates []bool
+	}
+	reply, err := sendJSON[batchReply](ctx, q.client.requester, q.enqueueCall(Object{"messages": batch}))
+	if err != nil {
+		return nil, err
+	}
+	results := make([]EnqueueResult, len(reply.MessageIDs))
+	for i, id := range reply.MessageIDs {
+		results[i] = EnqueueResult{MessageID: id, Duplicate: i < len(reply.Duplicates) && reply.Duplicates[i]}
+	}
+	return results, nil
 }
 
 func (q *Queue) enqueueCall(body Object) call {
@@ -96,7 +129,11 @@ type DequeueOptions struct {
 
 // Dequeue leases messages, and returns none if the wait elapses. Unlike [Queue.Consume], it does not extend their leases.
 func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Message, error) {
-	return q.dequeue(ctx, optionsOf(options), competingWait)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	return q.dequeue(ctx, o, competingWait)
 }
 
 func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([]*Message, error) {
@@ -104,11 +141,18 @@ func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([
 	ttl := orDefault(o.Lease, defaultMessageLease)
 	send := func(call call) (response, error) { return q.client.requester.send(ctx, call) }
 	body := Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}
-	call := leaseRequest(q.path("dequeue"), body, o.Wait).withWaitKind(kind)
-	call.onAbandoned = q.returnAbandoned
+	request := leaseRequest(q.path("dequeue"), body, o.Wait).withWaitKind(kind)
+	request.onAbandoned = func(replay call) {
+		q.withdraw(kind, func(send sender) {
+			if result, err := send(replay); err == nil {
+				messages, _ := q.readMessages(result, result.startedAt, ttl)
+				q.returnAbandoned(messages, send)
+			}
+		})
+	}
 	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
 	// estimate leaves too little lease time, so the leases are extended before they are used.
-	result, err := send(call)
+	result, err := send(request)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +162,7 @@ func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([
 	}
 	extended, err := q.extend(leaseIDs(messages), ttl, send)
 	if err != nil {
-		q.returnAbandoned(func() (response, error) { return result, nil })
+		q.withdraw(kind, func(send sender) { q.returnAbandoned(messages, send) })
 		return nil, err
 	}
 	var held []*Message
@@ -228,7 +272,7 @@ func confirmLosses(messages []*Message, lost []string) error {
 }
 
 // extend restarts the leases of messages.
-func (q *Queue) extend(ids []string, ttl time.Duration, send func(call) (response, error)) (expiries, error) {
+func (q *Queue) extend(ids []string, ttl time.Duration, send sender) (expiries, error) {
 	result, err := send(renewal(q.path("extend"), Object{"leaseIds": ids, "leaseMs": ttl.Milliseconds()}))
 	if errors.Is(err, ErrLeaseLost) {
 		return nil, nil
@@ -248,20 +292,19 @@ func (q *Queue) extend(ids []string, ttl time.Duration, send func(call) (respons
 }
 
 // returnAbandoned returns messages to the queue that were leased but will not reach the caller.
-func (q *Queue) returnAbandoned(replay func() (response, error)) {
-	q.client.leases.inBackground(func() {
-		// If any step fails, the messages are redelivered when their leases expire.
-		result, err := replay()
-		if err != nil {
-			return
-		}
-		// These leases reach no caller, so the client tracks no deadline for them.
-		if messages, _ := q.readMessages(result, Forever, 0); len(messages) > 0 {
-			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
-			defer cancel()
-			_ = q.Release(ctx, 0, messages...)
-		}
-	})
+func (q *Queue) returnAbandoned(messages []*Message, send sender) {
+	if len(messages) > 0 {
+		_, _ = send(endLease(q.path("nack"), Object{"leaseIds": leaseIDs(messages), "outcome": "released", "delayMs": 0}))
+	}
+}
+
+// withdraw runs the withdrawal of a dequeue in the background.
+func (q *Queue) withdraw(kind waitKind, undo withdrawal) {
+	run := q.client.leases.withdrawals.runInTurn
+	if kind == standingWait {
+		run = q.client.leases.withdrawals.runNow
+	}
+	q.client.leases.inBackground(func() { run(undo) })
 }
 
 // Get returns the queue's message counts.

@@ -16,9 +16,7 @@ import (
 func TestConsumeRunsHandlersConcurrentlyAndWaitsForThem(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("letters")
-	if ids := must(queue.EnqueueAll(ctx, 1, 2, 3))(t); len(ids) != 3 {
-		t.Fatal(ids)
-	}
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1}, {Body: 2}, {Body: 3}}))(t)
 	consuming, stop := context.WithCancel(ctx)
 	var running, done int32
 	err := queue.Consume(consuming, func(ctx context.Context, message *lockservice.Message) error {
@@ -162,17 +160,17 @@ func TestLateAckReturnsErrLeaseLost(t *testing.T) {
 func TestStoredMessagesCanBePostponedRemovedAndPurged(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("stored")
-	ids := must(queue.EnqueueAll(ctx, "a", "b", "c"))(t)
-	if err := queue.Postpone(ctx, ids[0], time.Hour, "a test"); err != nil {
+	sent := must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: "a"}, {Body: "b"}, {Body: "c"}}))(t)
+	if err := queue.Postpone(ctx, sent[0].MessageID, time.Hour, "a test"); err != nil {
 		t.Error(err)
 	}
-	if message := must(queue.Message(ctx, ids[0]))(t); message.State != "delayed" || string(message.Body) != `"a"` {
+	if message := must(queue.Message(ctx, sent[0].MessageID))(t); message.State != "delayed" || string(message.Body) != `"a"` {
 		t.Errorf("%+v", message)
 	}
-	if err := queue.RemoveMessage(ctx, ids[1], "a test"); err != nil {
+	if err := queue.RemoveMessage(ctx, sent[1].MessageID, "a test"); err != nil {
 		t.Error(err)
 	}
-	if _, err := queue.Message(ctx, ids[1]); !errors.Is(err, lockservice.ErrNotFound) {
+	if _, err := queue.Message(ctx, sent[1].MessageID); !errors.Is(err, lockservice.ErrNotFound) {
 		t.Error(err)
 	}
 	if err := queue.Pause(ctx, "a test"); err != nil {
@@ -184,7 +182,7 @@ func TestStoredMessagesCanBePostponedRemovedAndPurged(t *testing.T) {
 	if err := queue.Resume(ctx, ""); err != nil {
 		t.Error(err)
 	}
-	if ready := must(queue.Messages(ctx, "ready"))(t); len(ready) != 1 || ready[0].MessageID != ids[2] {
+	if ready := must(queue.Messages(ctx, "ready"))(t); len(ready) != 1 || ready[0].MessageID != sent[2].MessageID {
 		t.Errorf("%+v", ready)
 	}
 	if purged := must(queue.Purge(ctx, "all", "a test"))(t); purged != 2 {
@@ -210,7 +208,7 @@ func TestQueueBackoffAppliesUnlessDelayIsGiven(t *testing.T) {
 	queue := client.Queue("backoff")
 	backoff := 5 * time.Minute
 	must(queue.Set(ctx, lockservice.QueueSettings{Backoff: &backoff}))(t)
-	must(queue.EnqueueAll(ctx, 1, 2, 3))(t)
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1}, {Body: 2}, {Body: 3}}))(t)
 	consuming, stop := context.WithCancel(ctx)
 	defer stop()
 	fail := func(context.Context, *lockservice.Message) error { return errors.New("first line\nsecond line \xff") }

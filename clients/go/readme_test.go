@@ -30,7 +30,7 @@ func TestReadmeProgramsRun(t *testing.T) {
 	}
 	line, _ := bufio.NewReader(output).ReadString('\n')
 	_ = worker.Process.Signal(syscall.SIGTERM)
-	if err := worker.Wait(); err != nil || line != "Sending invoice 1\n" {
+	if err := worker.Wait(); err != nil || line != "Confirming order 1\n" {
 		t.Errorf("The worker printed %q: %v", line, err)
 	}
 	if state := must(client.Queue("emails").Get(ctx))(t); state.Ready+state.Leased != 0 {
@@ -101,7 +101,6 @@ func TestReadmeJobIsDoneOnlyAfterItSucceeds(t *testing.T) {
 func build(t *testing.T, source string) string {
 	const module = "example.com/lockservice/lockservice/clients/go"
 	directory := t.TempDir()
-	source = strings.ReplaceAll(source, "http://localhost:8080", service.URL)
 	if err := os.WriteFile(filepath.Join(directory, "main.go"), []byte(source), 0o600); err != nil {
 		t.Fatal(err)
 	}

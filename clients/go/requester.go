@@ -23,7 +23,7 @@ const (
 	// maxUnknownTime limits the retries of a write after an attempt with an unknown outcome. The service keeps an idempotency record for
 	// two minutes, and would apply a later retry again. The remaining 10 s allow the last retry to connect and arrive.
 	maxUnknownTime = 110 * time.Second
-	// cleanupTimeout bounds the cleanup after a cancelled call or a panic, so that a process can exit during an outage. It leaves time to
+	// cleanupTimeout bounds the cleanup at a shutdown or after a panic, so that a process can exit during an outage. It leaves time to
 	// fail over from one silent instance.
 	cleanupTimeout    = maxSilence + 2*time.Second
 	outageLogInterval = 10 * time.Second
@@ -48,13 +48,11 @@ type requester struct {
 	firstTries chan struct{}
 	waits      waitQueues
 	outage     outageClock
+	outageLog  throttle
 	// probed has the base URLs of the instances that have a probe.
 	probed sync.Map
 	// recordClock measures the age of idempotency records. Tests replace it.
 	recordClock func() time.Duration
-
-	mu            sync.Mutex
-	nextOutageLog time.Duration
 }
 
 // do sends a call and ignores the body of its response.
@@ -94,12 +92,7 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 	result, err := r.retry(ctx, call)
 	result.startedAt = startedAt
 	if err != nil && ctx.Err() != nil && result.mayBeDuplicate && call.onAbandoned != nil {
-		call.onAbandoned(func() (response, error) {
-			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
-			defer cancel()
-			call.usedRetryTime = 0
-			return r.retry(ctx, call.withShorterWait(0))
-		})
+		call.onAbandoned(call.replay())
 	}
 	return result, err
 }
@@ -350,13 +343,7 @@ func (r *requester) backOff(ctx context.Context, path string, err error) error {
 }
 
 func (r *requester) logOutage(path string, problem *Error) {
-	r.mu.Lock()
-	isDue := now() >= r.nextOutageLog
-	if isDue {
-		r.nextOutageLog = now() + outageLogInterval
-	}
-	r.mu.Unlock()
-	if isDue {
+	if r.outageLog.allow(outageLogInterval) {
 		path, _, _ = strings.Cut(path, "?")
 		r.logger.Printf("lockservice: retrying %s: %s (%s)", path, problem.Detail, problem.Code)
 	}

@@ -89,6 +89,8 @@ func TestDurationWithoutUnitIsRejectedWithItsNameAndValue(t *testing.T) {
 		{"TTL", errorOf(c.Semaphore("x").Acquire(ctx, &lockservice.SemaphoreOptions{TTL: 30}))},
 		{"TTL", errorOf(c.Election("x").Campaign(ctx, &lockservice.ElectionOptions{TTL: 30}))},
 		{"TTL", c.Once("x").Get(ctx, nil, nil, &lockservice.OnceOptions{TTL: 30})},
+		{"ValueTTL", c.Once("x").Get(ctx, nil, nil, &lockservice.OnceOptions{ValueTTL: 30})},
+		{"TTL", errorOf(c.Queue("x").EnqueueAll(ctx, []lockservice.OutgoingMessage{{Options: lockservice.MessageOptions{TTL: 30}}}))},
 		{"Backoff", errorOf(c.Queue("x").Set(ctx, lockservice.QueueSettings{Backoff: &withoutUnit}))},
 		{"Lease", c.Queue("x").Consume(running, handle, &lockservice.ConsumeOptions{Lease: 30})},
 		{"RetryDelay", c.Queue("x").Consume(running, handle, &lockservice.ConsumeOptions{RetryDelay: 30})},

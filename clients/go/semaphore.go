@@ -26,7 +26,8 @@ type SemaphoreOptions struct {
 	Limit int
 	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait limits the wait. By default, the call waits until its context ends.
+	// Wait limits the wait. By default, Acquire waits until its context ends and logs a warning after 10 s, and TryAcquire does not wait.
+	// [Forever] waits without that warning, and a negative value does not wait.
 	Wait time.Duration
 	// Metadata is visible to every client that reads the holders.
 	Metadata map[string]string
@@ -35,21 +36,33 @@ type SemaphoreOptions struct {
 // Acquire waits until it gets the permits or the context ends, and retries through outages. It fails with [ErrNoPermits] if the Wait
 // option elapses.
 func (s *Semaphore) Acquire(ctx context.Context, options ...*SemaphoreOptions) (*Lease, error) {
-	o := optionsOf(options)
-	return s.acquire(ctx, o, orDefault(o.Wait, Forever))
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	if o.Wait == 0 {
+		o.Wait = Forever
+		defer s.client.leases.warnOfLongWait("semaphore", s.name).Stop()
+	}
+	return s.acquire(ctx, o)
 }
 
-// TryAcquire is like [Semaphore.Acquire], but fails with [ErrNoPermits] at once if too few permits are free.
+// TryAcquire is like [Semaphore.Acquire], but waits only if the Wait option is set. It fails with [ErrNoPermits] if too few permits are
+// free.
 func (s *Semaphore) TryAcquire(ctx context.Context, options ...*SemaphoreOptions) (*Lease, error) {
-	return s.acquire(ctx, optionsOf(options), 0)
+	o, err := optionsOf(options)
+	if err != nil {
+		return nil, err
+	}
+	return s.acquire(ctx, o)
 }
 
-func (s *Semaphore) acquire(ctx context.Context, o SemaphoreOptions, wait time.Duration) (*Lease, error) {
+func (s *Semaphore) acquire(ctx context.Context, o SemaphoreOptions) (*Lease, error) {
 	body := omitZero(Object{
 		"owner": s.client.owner, "permits": o.Permits, "limit": o.Limit, "ttlMs": option("TTL", o.TTL),
 		"metadata": o.Metadata,
 	})
-	return s.client.leases.acquire(ctx, leaseRequest(s.path("acquire"), body, wait).withWaitKind(competingWait))
+	return s.client.leases.acquire(ctx, leaseRequest(s.path("acquire"), body, o.Wait).withWaitKind(competingWait))
 }
 
 // Get returns the semaphore's limit, holders and waiters.

@@ -44,7 +44,7 @@ func TestValueThatJSONWouldDamageIsNotSent(t *testing.T) {
 		enqueue := lockservice.Object{"enqueue": lockservice.Object{"queue": "damaged", "body": value}}
 		for i, err := range []error{
 			errorOf(client.Queue("damaged").Enqueue(ctx, value)),
-			errorOf(client.Queue("damaged").EnqueueAll(ctx, 1, value)),
+			errorOf(client.Queue("damaged").EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1}, {Body: value}})),
 			errorOf(client.Config("damaged").Put(ctx, value)),
 			errorOf(client.Transact(ctx, lockservice.Transaction{Then: []lockservice.Object{enqueue}})),
 			client.Once(name).Get(ctx, new(any), func(context.Context) (any, error) { return value, nil }),

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"reflect"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,19 +18,19 @@ import (
 
 // A step has the fields of all kinds of steps.
 type step struct {
-	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
-	GroupID, DeduplicationKey, Traceparent                 string
-	Outcome, Reason, StopAfter, Under, ID, Mode            string
-	URLs                                                   []string
-	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
-	LeaseMs, BusyMs, RetryDelayMs, DelayMs, By             int64
-	Permits, Limit, Count, Fail, Concurrency               int
-	AtLeast, ShutdownTimeoutMs                             int64
-	HoldMs                                                 *int64
-	WaitForever, Hang                                      bool
-	Step                                                   *step
-	Steps                                                  []step
-	Value, Body                                            json.RawMessage
+	Do, Name, Key, KeyFile, Owner, Prefix, ETag                string
+	GroupID, DeduplicationKey, Traceparent                     string
+	Outcome, Reason, StopAfter, Under, ID, Mode                string
+	URLs                                                       []string
+	TTLMs, ValueTTLMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
+	LeaseMs, BusyMs, RetryDelayMs, DelayMs, By                 int64
+	Permits, Limit, Count, Fail, Concurrency                   int
+	AtLeast, ShutdownTimeoutMs                                 int64
+	HoldMs, WaitMs                                             *int64
+	WaitForever, Hang, Try                                     bool
+	Step                                                       *step
+	Steps, Messages                                            []step
+	Value, Body                                                json.RawMessage
 }
 
 // UnmarshalJSON applies the defaults, also to nested steps.
@@ -120,13 +121,13 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		client.Close()
 	case "lock":
 		lock := client.Lock(s.Name)
-		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs), Mode: LockMode(s.Mode)})
+		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: s.wait(), Mode: LockMode(s.Mode)})
 	case "semaphore":
-		semaphore, options := client.Semaphore(s.Name), &SemaphoreOptions{Permits: s.Permits, TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)}
+		semaphore, options := client.Semaphore(s.Name), &SemaphoreOptions{Permits: s.Permits, TTL: ms(s.TTLMs), Wait: s.wait()}
 		return acquire(ctx, s, semaphore.Acquire, semaphore.TryAcquire, options)
 	case "campaign":
 		election := client.Election(s.Name)
-		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
+		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: s.wait()})
 	case "start":
 		err = s.start()
 	case "spawn":
@@ -144,10 +145,10 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		err := client.Once(s.Name).Get(ctx, &value, func(context.Context) (any, error) {
 			time.Sleep(ms(s.BusyMs))
 			return 1, nil
-		}, &OnceOptions{Wait: ms(s.WaitMs)})
+		}, given(&OnceOptions{TTL: ms(s.TTLMs), ValueTTL: ms(s.ValueTTLMs), Wait: s.wait()})...)
 		return Object{"value": value}, err
 	case "dequeue":
-		messages, err := client.Queue(s.Name).Dequeue(ctx, &DequeueOptions{Wait: ms(s.WaitMs)})
+		messages, err := client.Queue(s.Name).Dequeue(ctx, given(&DequeueOptions{Wait: s.wait()})...)
 		return Object{"count": len(messages)}, err
 	case "finish":
 		finishers[s.Name]()
@@ -166,18 +167,20 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		value, err := client.Counter(s.Name).Increment(ctx, s.By)
 		return Object{"value": value}, err
 	case "counter":
-		if s.WaitMs > 0 {
-			return client.Counter(s.Name).WaitForAtLeast(ctx, s.AtLeast, ms(s.WaitMs))
+		if s.wait() > 0 {
+			return client.Counter(s.Name).WaitForAtLeast(ctx, s.AtLeast, s.wait())
 		}
 		return client.Counter(s.Name).Get(ctx)
 	case "put":
-		return client.Config(s.Key).Put(ctx, s.Value, &ConfigOptions{ETag: s.ETag})
+		return client.Config(s.Key).Put(ctx, s.Value, given(&ConfigOptions{ETag: s.ETag})...)
 	case "get":
 		value, err := client.Config(s.Key).Get(ctx)
 		return Object{"value": json.RawMessage(value.Body), "etag": value.ETag}, err
 	case "enqueue":
 		options := &MessageOptions{GroupID: s.GroupID, DeduplicationKey: s.DeduplicationKey}
-		return client.Queue(s.Name).WithTraceparent(s.Traceparent).Enqueue(ctx, s.Body, options)
+		return client.Queue(s.Name).WithTraceparent(s.Traceparent).Enqueue(ctx, s.Body, given(options)...)
+	case "enqueueAll":
+		return s.enqueueAll(ctx)
 	case "ack":
 		var messages []*Message
 		if messages, err = client.Queue(s.Name).Dequeue(ctx); err == nil {
@@ -186,7 +189,7 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "work":
 		return s.consume(ctx)
 	case "take":
-		return client.RateLimit(s.Name, Rate{Limit: s.Limit, Window: ms(s.WindowMs)}).Take(ctx, 1, ms(s.WaitMs))
+		return client.RateLimit(s.Name, Rate{Limit: s.Limit, Window: ms(s.WindowMs)}).Take(ctx, 1, s.wait())
 	case "locks":
 		locks, err := client.Locks(ctx, s.Prefix)
 		names := make([]string, len(locks))
@@ -201,11 +204,14 @@ func (s step) run(ctx context.Context) (result any, err error) {
 }
 
 func acquire[O any](ctx context.Context, s step, wait, try func(context.Context, ...*O) (*Lease, error), options *O) (any, error) {
-	method := try
-	if s.WaitForever || s.WaitMs > 0 {
-		method = wait
+	method := wait
+	if s.Try {
+		method = try
 	}
-	lease, err := method(ctx, options)
+	lease, err := method(ctx, given(options)...)
+	if s.Try && (errors.Is(err, ErrLockHeld) || errors.Is(err, ErrNoPermits) || errors.Is(err, ErrNotElected)) {
+		return Object{"acquired": false}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -218,6 +224,42 @@ func acquire[O any](ctx context.Context, s step, wait, try func(context.Context,
 	leases[s.Name] = lease
 	work[s.Name] = lease.Context(context.Background())
 	return Object{"fencingToken": lease.FencingToken()}, nil
+}
+
+// given returns no options argument if the step names no option.
+func given[O any](options *O) []*O {
+	if reflect.ValueOf(*options).IsZero() {
+		return nil
+	}
+	return []*O{options}
+}
+
+// wait returns the Wait option, in which 0 selects the default and a negative value does not wait.
+func (s step) wait() time.Duration {
+	switch {
+	case s.WaitForever:
+		return Forever
+	case s.WaitMs == nil:
+		return 0
+	case *s.WaitMs == 0:
+		return -1
+	default:
+		return ms(*s.WaitMs)
+	}
+}
+
+func (s step) enqueueAll(ctx context.Context) (any, error) {
+	var messages []OutgoingMessage
+	for _, one := range s.Messages {
+		options := MessageOptions{GroupID: one.GroupID, DeduplicationKey: one.DeduplicationKey}
+		messages = append(messages, OutgoingMessage{Body: one.Body, Options: options})
+	}
+	results, err := client.Queue(s.Name).EnqueueAll(ctx, messages)
+	var duplicates []bool
+	for _, result := range results {
+		duplicates = append(duplicates, result.Duplicate)
+	}
+	return Object{"duplicates": duplicates}, err
 }
 
 func (s step) spawn() {
@@ -248,7 +290,8 @@ func (s step) startConsumer() error {
 		return ctx.Err()
 	}
 	go func() {
-		started <- client.Queue(s.Name).Consume(context.Background(), handle, &ConsumeOptions{ShutdownTimeout: ms(s.ShutdownTimeoutMs)})
+		options := given(&ConsumeOptions{ShutdownTimeout: ms(s.ShutdownTimeoutMs)})
+		started <- client.Queue(s.Name).Consume(context.Background(), handle, options...)
 	}()
 	return <-started
 }
@@ -278,11 +321,11 @@ func (s step) start() error {
 func (s step) runUnderLease(ctx context.Context, work func(context.Context, *Lease) error) error {
 	switch s.Under {
 	case "lock":
-		return client.WithLock(ctx, s.Name, work, &LockOptions{TTL: ms(s.TTLMs)})
+		return client.WithLock(ctx, s.Name, work, given(&LockOptions{TTL: ms(s.TTLMs), Wait: s.wait()})...)
 	case "campaign":
-		return client.Election(s.Name).RunWhileLeader(ctx, work, &ElectionOptions{TTL: ms(s.TTLMs)})
+		return client.Election(s.Name).RunWhileLeader(ctx, work, given(&ElectionOptions{TTL: ms(s.TTLMs), Wait: s.wait()})...)
 	}
-	permit, err := client.Semaphore(s.Name).Acquire(ctx, &SemaphoreOptions{TTL: ms(s.TTLMs)})
+	permit, err := client.Semaphore(s.Name).Acquire(ctx, given(&SemaphoreOptions{TTL: ms(s.TTLMs), Wait: s.wait()})...)
 	if err != nil {
 		return err
 	}
@@ -313,7 +356,7 @@ func (s step) consume(ctx context.Context) (any, error) {
 			return fmt.Errorf("scripted: %w", s.failure())
 		}
 		return nil
-	}, &ConsumeOptions{Concurrency: s.Concurrency, Lease: ms(s.LeaseMs), RetryDelay: ms(s.RetryDelayMs)})
+	}, given(&ConsumeOptions{Concurrency: s.Concurrency, Lease: ms(s.LeaseMs), RetryDelay: ms(s.RetryDelayMs)})...)
 	return Object{"bodies": bodies, "deliveryCount": last.DeliveryCount, "groupId": last.GroupID, "traceparent": last.Traceparent}, err
 }
 
