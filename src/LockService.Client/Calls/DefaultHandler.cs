@@ -36,6 +36,11 @@ internal static class DefaultHandler
                 TcpConnector.Default.ConnectAsync(context.DnsEndPoint, generation, cancellationToken),
             SslOptions = tls,
 
+            // A cancellation ends only an HTTP/2 stream, so calls with short deadlines would keep using a connection that has gone silent.
+            // The two times add up to MaxSilence.
+            KeepAlivePingDelay = TimeSpan.FromSeconds(3),
+            KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+
             // A response is abandoned only to end a wait. Draining it would keep the request in progress at the service for 2 s.
             MaxResponseDrainSize = 0,
         });

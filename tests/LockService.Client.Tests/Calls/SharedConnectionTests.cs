@@ -127,6 +127,19 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Calls_with_short_deadlines_leave_a_shared_connection_that_has_gone_silent()
+    {
+        _backend.Stall();
+        _balancer.Retarget(_host.Url.Port);
+
+        await Eventually.TrueAsync("a call succeeds", async () =>
+        {
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+            return await Record.ExceptionAsync(() => _client.Counters.IncrementAsync("c", deadline.Token)) is null;
+        });
+    }
+
+    [Fact]
     public async Task Replacing_the_connections_does_not_interrupt_a_waiter()
     {
         LockHandle held = await _client.Locks.AcquireAsync("a", s_waitForever);
