@@ -5,12 +5,12 @@ using Shop;
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 
 builder.Services.AddLockService(builder.Configuration.GetSection("LockService"));
-builder.Services.AddQueueConsumer<InvoiceMail, InvoiceMailHandler>(InvoiceMail.Queue, new() { Concurrency = 4 });
+builder.Services.AddQueueConsumer<OrderMail, OrderMailHandler>(OrderMail.Queue, new() { Concurrency = 4 });
 builder.Services.AddHostedService<Cleanup>();
 builder.Services.AddHealthChecks().AddCheck<LockServiceHealthCheck>("lockservice");
 
-builder.Services.AddSingleton<InvoiceStore>();
-builder.Services.AddScoped<Invoicing>();
+builder.Services.AddSingleton<OrderStore>();
+builder.Services.AddScoped<Checkout>();
 builder.Services.AddScoped<Mailer>();
 builder.Services.AddEndpointsApiExplorer().AddSwaggerGen();
 
@@ -25,12 +25,12 @@ if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is not null)
 WebApplication app = builder.Build();
 app.UseSwagger().UseSwaggerUI();
 app.MapHealthChecks("/health");
-app.MapGet("/invoices", (InvoiceStore store) => store.List());
-app.MapPost("/orders/{order:int}/invoice", IssueAsync);
+app.MapGet("/orders", (OrderStore store) => store.List());
+app.MapPost("/carts/{cart:int}/order", PlaceOrderAsync);
 app.Run();
 
-static async Task<IResult> IssueAsync(int order, string email, Invoicing invoicing, CancellationToken cancellationToken)
+static async Task<IResult> PlaceOrderAsync(int cart, string email, Checkout checkout, CancellationToken cancellationToken)
 {
-    Invoice? invoice = await invoicing.TryIssueAsync(order, email, cancellationToken);
-    return invoice is null ? Results.Conflict("Another request is invoicing this order. Try again.") : Results.Ok(invoice);
+    Order? order = await checkout.TryPlaceOrderAsync(cart, email, cancellationToken);
+    return order is null ? Results.Conflict("Another request is checking out this cart. Try again.") : Results.Ok(order);
 }

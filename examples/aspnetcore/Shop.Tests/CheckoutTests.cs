@@ -4,22 +4,22 @@ using Xunit;
 
 namespace Shop.Tests;
 
-public sealed class InvoicingTests
+public sealed class CheckoutTests
 {
     [Fact]
-    public async Task Request_that_stalls_and_loses_its_lock_cannot_replace_the_invoice()
+    public async Task Request_that_stalls_and_loses_its_lock_cannot_replace_the_order()
     {
-        var store = new InvoiceStore();
+        var store = new OrderStore();
         var number = new TaskCompletionSource<IncrementReply>();
-        var invoicing = new Invoicing(new FakeLocks(fencingToken: 7), new FakeCounters(number.Task), new UnusedQueues(), store);
-        Task stalled = invoicing.TryIssueAsync(order: 1, "ada@example.com", CancellationToken.None);
+        var checkout = new Checkout(new FakeLocks(fencingToken: 7), new FakeCounters(number.Task), new UnusedQueues(), store);
+        Task stalled = checkout.TryPlaceOrderAsync(cart: 1, "ada@example.com", CancellationToken.None);
 
-        // The next holder issues the invoice, and then the first request continues.
-        store.Save(new Invoice(Order: 1, Number: 42, "ada@example.com"), fencingToken: 8);
-        number.SetResult(new IncrementReply("invoices", Value: 41, Previous: 40));
+        // The next holder places the order, and then the first request continues.
+        store.Save(new Order(Cart: 1, Number: 42, "ada@example.com"), fencingToken: 8);
+        number.SetResult(new IncrementReply("orders", Value: 41, Previous: 40));
 
         await Assert.ThrowsAsync<StaleTokenException>(() => stalled);
-        Assert.Equal(42, store.Find(order: 1)?.Number);
+        Assert.Equal(42, store.Find(cart: 1)?.Number);
     }
 
     private sealed class FakeLocks(long fencingToken) : LockClient
