@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using LockService.Client.Calls;
@@ -16,21 +17,23 @@ public sealed record LockServiceOptions
     /// <summary>The environment variable for a file that contains the API key. Used only if <see cref="KeyVariable"/> is not set.</summary>
     public const string KeyFileVariable = "LOCKSERVICE_KEY_FILE";
 
-    private readonly string? _urlVariable = Variable(UrlVariable);
-    private readonly Uri _defaultUrl;
+    /// <summary>The comma-separated URLs from the environment or the configuration.</summary>
+    private string? _urlList;
+    private Uri? _firstListedUrl;
 
     /// <summary>Creates the default options, which come from environment variables.</summary>
-    public LockServiceOptions() => Url = _defaultUrl = UrlsInVariable.FirstOrDefault() ?? new Uri("http://127.0.0.1:8080");
+    public LockServiceOptions() => SetUrlList(Variable(UrlVariable));
 
     /// <summary>
     /// The service's base URL, which may have a path. Default: the first URL in <c>LOCKSERVICE_URL</c>, or <c>http://127.0.0.1:8080</c>. Unless
-    /// you set this property, the client also uses the variable's other URLs.
+    /// you set this property, the client also uses the further URLs in that variable, or in the setting <c>Url</c> that replaces it.
     /// </summary>
     public Uri Url { get; set; }
 
     /// <summary>
     /// The base URLs of further instances, if there is no load balancer. The client sends all requests for one resource to the same
-    /// instance, and fails over to the others. All URLs must belong to one installation. Default: none.
+    /// instance, and fails over to the others. All URLs must belong to one installation. This option can be set only in code, and setting
+    /// <see cref="Url"/> does not clear it. Default: none.
     /// </summary>
     public IReadOnlyList<Uri> OtherUrls { get; set; } = [];
 
@@ -88,18 +91,23 @@ public sealed record LockServiceOptions
     /// A custom HTTP handler. It is then responsible for proxies and certificates, so the certificate files are ignored. The client does not
     /// dispose it, and does not ask it for HTTP/2. Default: null.
     /// </summary>
+    /// <remarks>
+    /// Only the client's own handler limits a TCP connect to 1.5 s for each address, and replaces its connections after a failure. With HTTPS, it
+    /// also sends writes of up to 16 KiB over shared HTTP/2 connections.
+    /// </remarks>
     public HttpMessageHandler? Handler { get; set; }
 
     /// <summary>
     /// Serializes and deserializes message bodies. Default: null, for <see cref="JsonSerializerDefaults.Web"/> (camelCase) with
     /// public fields. A trimmed or Native AOT application passes the <c>Options</c> of its <see cref="JsonSerializerContext"/>.
     /// </summary>
+    /// <remarks>The default handling of fields and non-public setters uses reflection. Your own options need <c>IncludeFields</c> for tuples.</remarks>
     public JsonSerializerOptions? SerializerOptions { get; set; }
 
-    /// <summary>An application that chooses its own URL must not fail over to the instances in the variable, which may be another service.</summary>
-    internal Uri[] AllUrls => ReferenceEquals(Url, _defaultUrl) ? [Url, .. UrlsInVariable.Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
+    /// <summary>An application that chooses its own URL must not fail over to the listed instances, which may be another service.</summary>
+    internal Uri[] AllUrls => ReferenceEquals(Url, _firstListedUrl) ? [Url, .. ListedUrls.Skip(1), .. OtherUrls] : [Url, .. OtherUrls];
 
-    private IEnumerable<Uri> UrlsInVariable => SplitUrls(_urlVariable).Select(url => new Uri(url, UriKind.RelativeOrAbsolute));
+    private IEnumerable<Uri> ListedUrls => SplitUrls(_urlList).Select(url => new Uri(url, UriKind.RelativeOrAbsolute));
 
     /// <summary>Describes the options for logs, with the API key redacted.</summary>
     public override string ToString()
@@ -107,6 +115,13 @@ public sealed record LockServiceOptions
         string url = Url is { IsAbsoluteUri: true } ? Instances.Describe(Url) : "(invalid)";
         string key = Key is null ? "(none)" : "(redacted)";
         return $"LockServiceOptions {{ Url = {url}, Key = {key}, Owner = {Owner}, RetryTimeout = {RetryTimeout} }}";
+    }
+
+    [MemberNotNull(nameof(Url))]
+    internal void SetUrlList(string? list)
+    {
+        _urlList = list;
+        Url = _firstListedUrl = ListedUrls.FirstOrDefault() ?? new Uri("http://127.0.0.1:8080");
     }
 
     internal void ThrowIfInvalid()

@@ -30,15 +30,25 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
     [Theory]
     [InlineData("Url=http://a, http://b")]
     [InlineData("Url:0=http://a", "Url:1=http://b")]
-    [InlineData("Url=http://a", "OtherUrls:0=http://b")]
     [InlineData("Url:0=http://production", "Url=http://a,http://b")]
     public void Urls_are_bound_from_a_list_or_an_array(params string[] settings) =>
         Assert.Equal(["a", "b"], Bind(settings).AllUrls.Select(url => url.Host));
 
+    [Fact]
+    public void Setting_the_url_in_code_discards_the_configured_urls_but_not_those_from_code()
+    {
+        LockServiceOptions bound = Bind(["Url=http://production-1,http://production-2"]);
+
+        Assert.Equal(["a"], (bound with { Url = new("http://a") }).AllUrls.Select(url => url.Host));
+        Assert.Equal(["a", "b"], (bound with { OtherUrls = [new("http://b")], Url = new("http://a") }).AllUrls.Select(url => url.Host));
+    }
+
     [Theory]
     [InlineData("Url=locks:8080", "'locks:8080'")]
     [InlineData("Url=10.0.0.1:8080", "LockService:Url")]
-    [InlineData("OtherUrls:0=ftp://b", "ftp://b")]
+    [InlineData("Url=http://a,ftp://b", "ftp://b")]
+    [InlineData("OtherUrls=http://b", "LockService:OtherUrls")]
+    [InlineData("OtherUrls:0=http://b", "LockService:Url")]
     [InlineData("RetryTimeout=30s", "00:00:30")]
     [InlineData("RetryTimeout=30", "RetryTimeout")]
     [InlineData("Key=secret\n", "line break")]
@@ -101,6 +111,20 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
 
         Assert.Equal(["a1", "a2", "b1", "b2"], disposed.Order());
         Assert.True(await queues.GetAsync("scoped-a") is { Ready: 0, Leased: 0 });
+    }
+
+    [Fact]
+    public async Task Hosted_consumers_all_stop_with_the_application_before_the_host_stops_them_in_turn()
+    {
+        HostApplicationBuilder builder = NewBuilder($"Url={service.Address}");
+        builder.Services.AddQueueConsumer<string, FailsOnce>("stopping-a").AddQueueConsumer<string, FailsOnce>("stopping-b");
+        using IHost host = builder.Build();
+        await host.StartAsync();
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        IEnumerable<BackgroundService> consumers = host.Services.GetServices<IHostedService>().Cast<BackgroundService>();
+        await Eventually.CompletesAsync("the consumers stop", Task.WhenAll(consumers.Select(consumer => consumer.ExecuteTask!)));
     }
 
     /// <summary>Adds the settings after the registration, as <c>WebApplicationFactory</c> does.</summary>

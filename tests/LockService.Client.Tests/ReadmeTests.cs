@@ -112,8 +112,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
     {
         IConfigurationRoot settings = new ConfigurationBuilder()
             .AddInMemoryCollection([
-                new("LockService:Url", "http://127.0.0.1:1"),
-                new("LockService:OtherUrls:0", service.Address.ToString()),
+                new("LockService:Url", $"http://127.0.0.1:1,{service.Address}"),
                 new("LockService:Owner", "billing-7"),
             ])
             .Build();

@@ -11,18 +11,21 @@ namespace LockService.Client.Settings;
 /// </remarks>
 internal static class OptionsBinder
 {
-    /// <exception cref="OptionsValidationException">A value cannot be parsed.</exception>
+    /// <exception cref="OptionsValidationException">A value cannot be parsed, or the section has the key <c>OtherUrls</c>.</exception>
     internal static void Bind(IConfigurationSection section, LockServiceOptions options)
     {
-        Uri[] otherUrls = UrlsIn(section.GetSection(nameof(options.OtherUrls)));
-        if (UrlsIn(section.GetSection(nameof(options.Url))) is [var first, .. var rest])
+        // A test that replaces Url would keep these URLs, and so reach the real service.
+        if (section.GetSection(nameof(options.OtherUrls)).Exists())
         {
-            options.Url = first;
-            options.OtherUrls = [.. rest, .. otherUrls];
+            throw Invalid(
+                $"The setting {section.Path}:OtherUrls is not supported. List all URLs in {section.Path}:Url, separated by commas."
+            );
         }
-        else if (otherUrls.Length > 0)
+
+        string[] urls = UrlsIn(section.GetSection(nameof(options.Url)));
+        if (urls.Length > 0)
         {
-            options.OtherUrls = otherUrls;
+            options.SetUrlList(string.Join(',', urls));
         }
 
         options.Key = Text(nameof(options.Key)) ?? options.Key;
@@ -37,24 +40,20 @@ internal static class OptionsBinder
     }
 
     /// <summary>Reads a comma-separated list, or else an array.</summary>
-    private static Uri[] UrlsIn(IConfigurationSection setting)
+    private static string[] UrlsIn(IConfigurationSection setting)
     {
         if (string.IsNullOrEmpty(setting.Value))
         {
             return [.. setting.GetChildren().SelectMany(UrlsIn)];
         }
 
-        return [.. LockServiceOptions.SplitUrls(setting.Value).Select(Parse)];
-
-        Uri Parse(string text)
+        string[] urls = LockServiceOptions.SplitUrls(setting.Value);
+        if (!urls.All(url => Uri.TryCreate(url, UriKind.Absolute, out _)))
         {
-            if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url))
-            {
-                throw Invalid(setting, "a URL such as http://locks:8080");
-            }
-
-            return url;
+            throw Invalid(setting, "a URL such as http://locks:8080");
         }
+
+        return urls;
     }
 
     private static TimeSpan? DurationIn(IConfigurationSection setting)
@@ -73,5 +72,7 @@ internal static class OptionsBinder
     }
 
     private static OptionsValidationException Invalid(IConfigurationSection setting, string expected) =>
-        new(Options.DefaultName, typeof(LockServiceOptions), [$"The setting {setting.Path} must be {expected}, but is '{setting.Value}'."]);
+        Invalid($"The setting {setting.Path} must be {expected}, but is '{setting.Value}'.");
+
+    private static OptionsValidationException Invalid(string message) => new(Options.DefaultName, typeof(LockServiceOptions), [message]);
 }

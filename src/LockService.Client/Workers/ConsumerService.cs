@@ -9,9 +9,15 @@ internal sealed class ConsumerService<TBody, THandler>(IServiceProvider services
     where THandler : IQueueMessageHandler<TBody>
 {
     private readonly QueueClient _queues = services.GetRequiredService<QueueClient>();
+    private readonly IHostApplicationLifetime? _lifetime = services.GetService<IHostApplicationLifetime>();
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        _queues.ConsumeAsync<TBody>(queue, HandleAsync, options, stoppingToken);
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // The host stops its services in turn. With only stoppingToken, this consumer would start handlers while another one drains, and
+        // their shutdown timeouts would add up.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _lifetime?.ApplicationStopping ?? default);
+        await _queues.ConsumeAsync<TBody>(queue, HandleAsync, options, stop.Token).ConfigureAwait(false);
+    }
 
     private async Task HandleAsync(QueueMessage<TBody> message, CancellationToken cancellationToken)
     {
