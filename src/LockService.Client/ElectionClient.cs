@@ -25,7 +25,7 @@ public partial class ElectionClient
     /// Becomes the leader, waiting for up to <see cref="LeaseOptions.Wait"/>. Candidates are elected in arrival order.
     /// </summary>
     /// <param name="name">The election's name.</param>
-    /// <param name="options">The candidate's name, the TTL and the wait. By default the call does not wait.</param>
+    /// <param name="options">The candidate's name, the TTL and the wait. By default the call waits without a limit.</param>
     /// <param name="cancellationToken">Withdraws the candidate.</param>
     /// <returns>The leadership. Dispose it to resign.</returns>
     /// <exception cref="LockServiceException">

@@ -104,6 +104,8 @@ public sealed record MemberOptions : LeaseOptions
 
     /// <summary>The member's share of the partitions, relative to the other members. Default 1, range 1 to 1,000.</summary>
     public int Weight { get; init; } = 1;
+
+    internal override TimeSpan DefaultWait => TimeSpan.Zero;
 }
 
 /// <summary>A membership in a group. Disposing it leaves the group.</summary>

@@ -14,10 +14,11 @@ public abstract record LeaseOptions
     public TimeSpan Ttl { get; init; } = TimeSpan.FromMilliseconds(LeaseLimits.DefaultTtlMs);
 
     /// <summary>
-    /// How long to wait if the resource is taken. Default 0; range 0 to <see cref="Timeout.InfiniteTimeSpan"/>, which waits without a
-    /// limit. Outages are retried until the wait ends.
+    /// How long to wait if the resource is taken, from 0 to <see cref="Timeout.InfiniteTimeSpan"/>. Outages are retried until the wait ends.
+    /// Default: null, with which an acquire or a campaign waits without a limit, and its <c>Try</c> form does not wait.
     /// </summary>
-    public TimeSpan Wait { get; init; }
+    /// <remarks>If this is null, a wait for a lock or permits logs a warning after 10 s, at most once a minute for each client.</remarks>
+    public TimeSpan? Wait { get; init; }
 
     /// <summary>
     /// How long before the lease can expire <see cref="LeaseHandle.Lost"/> is cancelled, to give the work time to stop. Default: a fifth of
@@ -32,15 +33,18 @@ public abstract record LeaseOptions
 
     internal TimeSpan MarginOrDefault => Margin ?? (Ttl / 5);
 
+    /// <summary>Replaces a null <see cref="Wait"/>, except in a <c>Try</c> form.</summary>
+    internal virtual TimeSpan DefaultWait => Timeout.InfiniteTimeSpan;
+
     internal void ThrowIfInvalid()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Ttl, TimeSpan.FromMilliseconds(LeaseLimits.MinTtlMs));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Ttl, TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs));
         ArgumentOutOfRangeException.ThrowIfLessThan(MarginOrDefault, TimeSpan.Zero, nameof(Margin));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MarginOrDefault, Ttl / 2, nameof(Margin));
-        if (Wait != Timeout.InfiniteTimeSpan)
+        if (Wait is { } wait && wait != Timeout.InfiniteTimeSpan)
         {
-            ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero, nameof(Wait));
+            ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero, nameof(Wait));
         }
     }
 }

@@ -17,8 +17,8 @@ public class LockClient
     internal LockClient(ClientContext context) => _context = context;
 
     /// <summary>
-    /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default not at all). Waiters are served in
-    /// arrival order.
+    /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default without a limit). Waiters are served in arrival
+    /// order. Locks are not reentrant: a holder that acquires its lock again waits for itself.
     /// </summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">
@@ -43,7 +43,7 @@ public class LockClient
     /// <typeparam name="T">The function's result.</typeparam>
     /// <param name="name">The lock's name.</param>
     /// <param name="work">The function. Its token is cancelled when the lock is lost or the caller cancels.</param>
-    /// <param name="options">The TTL, the wait and the mode. By default the call does not wait for a lock that is held.</param>
+    /// <param name="options">The TTL, the wait and the mode. By default the call waits for the lock without a limit.</param>
     /// <param name="cancellationToken">Stops waiting for the lock, and is passed on to the function.</param>
     /// <exception cref="LeaseLostException">The lock was lost before the function ended, even if the function returned normally.</exception>
     /// <exception cref="LockServiceException">The lock was not acquired, as for <c>AcquireAsync</c>. The function did not run.</exception>

@@ -2,7 +2,6 @@ using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Client.Workers;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
@@ -19,7 +18,10 @@ public class LockServiceClient : IAsyncDisposable, IDisposable
 
     /// <summary>Creates a client, which connects on its first call.</summary>
     /// <param name="options">The service's URL and other settings. By default they come from environment variables.</param>
-    /// <param name="logger">Receives warnings about outages, failed handlers, and leases that were lost or could not be released.</param>
+    /// <param name="logger">
+    /// Receives warnings about outages, long waits, failed handlers, and leases that were lost or could not be released. By default they go to
+    /// standard error. Pass a <c>NullLogger</c> to discard them.
+    /// </param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="IOException">A key or certificate file cannot be read.</exception>
     public LockServiceClient(LockServiceOptions? options = null, ILogger<LockServiceClient>? logger = null)
@@ -27,7 +29,7 @@ public class LockServiceClient : IAsyncDisposable, IDisposable
         options ??= new LockServiceOptions();
         options.ThrowIfInvalid();
         LeaseClock clock = LeaseClock.Instance;
-        logger ??= NullLogger<LockServiceClient>.Instance;
+        logger ??= new StandardErrorLogger();
         var calls = new ServiceCaller(options, clock, logger);
         var events = new EventStream(calls, clock);
         var leases = new LeaseService(calls, events, options.RetryTimeout, clock, logger);

@@ -21,8 +21,9 @@ public static class LockServiceRegistration
     /// <inheritdoc cref="AddLockService(IServiceCollection, Action{LockServiceOptions})"/>
     /// <param name="services">The application's services.</param>
     /// <param name="section">
-    /// The settings, named as the properties of <see cref="LockServiceOptions"/>. <c>Url</c> may be a comma-separated list. A missing or
-    /// empty setting keeps its default. The section is read once, when the host starts.
+    /// The settings, named as the properties of <see cref="LockServiceOptions"/>. <c>Url</c> takes all URLs, as a comma-separated list or an
+    /// array, and the key <c>OtherUrls</c> is rejected. A missing or empty setting keeps its default, and unknown keys are ignored. The section is
+    /// read once, when the host starts.
     /// </param>
     /// <param name="configure">Changes the options after the section has been read.</param>
     public static IServiceCollection AddLockService(
@@ -39,7 +40,11 @@ public static class LockServiceRegistration
     /// Registers one <see cref="LockServiceClient"/>, its parts (<see cref="LockClient"/>, <see cref="QueueClient"/> and so on) and the
     /// DistributedLock providers as singletons. A graceful shutdown disposes the client, which asks all work to stop.
     /// </summary>
-    /// <remarks>An invalid option fails the host's start with <see cref="OptionsValidationException"/>. An unavailable service does not.</remarks>
+    /// <remarks>
+    /// An invalid option fails the host's start with <see cref="OptionsValidationException"/>. An unavailable service does not.
+    /// The client's requests skip the resilience handlers that <c>ConfigureHttpClientDefaults</c> adds, as Aspire's service defaults do, because
+    /// their timeouts would cut long waits. Other default handlers, such as service discovery, apply.
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets options. By default they come from environment variables.</param>
     public static IServiceCollection AddLockService(this IServiceCollection services, Action<LockServiceOptions>? configure = null)
@@ -74,7 +79,8 @@ public static class LockServiceRegistration
 
     /// <summary>
     /// Adds a hosted service that consumes a queue as <see cref="QueueClient.ConsumeAsync{T}"/> does, with a new scope for each message. It
-    /// needs <c>AddLockService</c>. An outage never stops the host; a permanent error, such as a missing permission, does.
+    /// needs <c>AddLockService</c>. An outage never stops the host; a permanent error, such as a missing permission, does. All consumers
+    /// begin to stop at <see cref="IHostApplicationLifetime.ApplicationStopping"/>.
     /// </summary>
     /// <typeparam name="TBody">The type into which bodies are deserialized.</typeparam>
     /// <typeparam name="THandler">The handler. It is registered as a scoped service, unless it is registered already.</typeparam>
@@ -123,6 +129,17 @@ public static class LockServiceRegistration
         LockServiceOptions options = OptionsOf(provider);
         HttpMessageHandler handler = options.Handler
             ?? provider.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(HttpClientName);
-        return new LockServiceClient(options with { Handler = handler }, provider.GetService<ILogger<LockServiceClient>>());
+        return new LockServiceClient(options with { Handler = handler }, FindLogger(provider));
+    }
+
+    /// <summary>Returns null if the application has not set up logging. <c>AddHttpClient</c> then registers a logger that discards everything.</summary>
+    private static ILogger<LockServiceClient>? FindLogger(IServiceProvider provider)
+    {
+        ILogger<LockServiceClient> logger = provider.GetRequiredService<ILogger<LockServiceClient>>();
+        bool hasLogging =
+            logger.IsEnabled(LogLevel.Critical)
+            || provider.GetServices<ILoggerProvider>().Any()
+            || provider.GetService<ILoggerFactory>() is not LoggerFactory;
+        return hasLogging ? logger : null;
     }
 }

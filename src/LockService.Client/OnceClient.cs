@@ -98,12 +98,14 @@ public class OnceClient
     }
 }
 
-/// <summary>Options for a cached value. If the computing client crashes, another takes over after <see cref="LeaseOptions.Ttl"/>.</summary>
+/// <summary>
+/// Options for a cached value. <see cref="LeaseOptions.Ttl"/> is the TTL of the computing client's lease: if that client crashes, another takes
+/// over after this time. <see cref="LeaseOptions.Wait"/> defaults to 10 s.
+/// </summary>
 public sealed record OnceOptions : LeaseOptions
 {
-    /// <summary>Creates options with a <see cref="LeaseOptions.Wait"/> of 10 s, to give another client time to compute the value.</summary>
-    public OnceOptions() => Wait = TimeSpan.FromMilliseconds(LoadRequest.DefaultWaitMs);
-
     /// <summary>How long the computed value is cached. Default 1 min, range 1 ms to 24 h.</summary>
     public TimeSpan ValueTtl { get; init; } = TimeSpan.FromMinutes(1);
+
+    internal override TimeSpan DefaultWait => TimeSpan.FromMilliseconds(LoadRequest.DefaultWaitMs);
 }

@@ -16,8 +16,8 @@ public class SemaphoreClient
     internal SemaphoreClient(ClientContext context) => _context = context;
 
     /// <summary>
-    /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/>. Waiters are served in arrival
-    /// order.
+    /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/> (by default without a limit). Waiters are served in
+    /// arrival order.
     /// </summary>
     /// <returns>The held permits. Dispose the handle to release them.</returns>
     /// <exception cref="LockServiceException">
@@ -30,7 +30,7 @@ public class SemaphoreClient
         CancellationToken cancellationToken = default
     ) => (await AcquireAsync(Context(), name, options ?? new PermitOptions(), isTry: false, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Acquires permits atomically, or returns null if too few are free after <see cref="LeaseOptions.Wait"/>.</summary>
+    /// <summary>Acquires permits atomically, or returns null if too few are free after <see cref="LeaseOptions.Wait"/> (by default 0).</summary>
     /// <returns>The held permits. Dispose the handle to release them.</returns>
     /// <exception cref="LockServiceException">
     /// <see cref="PermitOptions.Limit"/> is missing or differs from the semaphore's, or the request failed.

@@ -74,7 +74,7 @@ public sealed class DocumentTests(WarmHost host) : IClassFixture<WarmHost>, IDis
         await client.Configuration.TryPutAsync("shop.mail", """{"host":"a"}"""u8.ToArray());
         Compile(heading);
 
-        _process = Start();
+        _process = Start(host.Url);
 
         await WaitForOutputAsync(_process, s_expected[heading].Text);
         if (s_expected[heading].Exits)
@@ -82,6 +82,19 @@ public sealed class DocumentTests(WarmHost host) : IClassFixture<WarmHost>, IDis
             await Eventually.CompletesAsync("the example exits", _process.WaitForExitAsync());
             Assert.Equal(0, _process.ExitCode);
         }
+    }
+
+    [Theory]
+    [InlineData("Locks")]
+    [InlineData("Dependency injection")]
+    public async Task Example_without_a_logger_reports_a_missing_service_on_standard_error(string heading)
+    {
+        Compile(heading);
+
+        _process = Start(new Uri("http://127.0.0.1:1"));
+
+        string? warning = await Eventually.CompletesAsync("the example warns", _process.StandardError.ReadLineAsync());
+        Assert.StartsWith("LockService: The service at http://127.0.0.1:1/ cannot be reached", warning, StringComparison.Ordinal);
     }
 
     private void Compile(string heading)
@@ -94,11 +107,11 @@ public sealed class DocumentTests(WarmHost host) : IClassFixture<WarmHost>, IDis
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));
     }
 
-    private Process Start()
+    private Process Start(Uri service)
     {
         string tests = Path.ChangeExtension(typeof(DocumentTests).Assembly.Location, null);
         string[] runtime = ["dotnet", "exec", "--runtimeconfig", $"{tests}.runtimeconfig.json", "--depsfile", $"{tests}.deps.json"];
-        return Process.Start(ChildProcess.StartInfo([$"LOCKSERVICE_URL={host.Url}", .. runtime, _program, "--urls=http://127.0.0.1:0"]))!;
+        return Process.Start(ChildProcess.StartInfo([$"LOCKSERVICE_URL={service}", .. runtime, _program, "--urls=http://127.0.0.1:0"]))!;
     }
 
     private static async Task WaitForOutputAsync(Process process, string text)

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using LockService.Contracts;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client.Tests;
 
@@ -45,7 +46,7 @@ internal sealed class FakeService : HttpMessageHandler
                 Handler = this,
                 RetryTimeout = TimeSpan.FromSeconds(retrySeconds),
             },
-            logger
+            logger ?? NullLogger<LockServiceClient>.Instance
         );
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -19,6 +19,8 @@ internal sealed class FakeTimeClient : IAsyncDisposable
         _leases = new LeaseService(_calls, events, options.RetryTimeout, Clock, Logger);
         var context = new ClientContext(_calls, _leases, events, Clock, Logger, options.Owner, MessageJson.Default);
         Locks = new LockClient(context);
+        Semaphores = new SemaphoreClient(context);
+        Elections = new ElectionClient(context);
         Counters = new CounterClient(context);
         Transactions = new TransactionClient(context);
         Queues = new QueueClient(context);
@@ -29,6 +31,10 @@ internal sealed class FakeTimeClient : IAsyncDisposable
     internal FakeLogger Logger { get; } = new();
 
     internal LockClient Locks { get; }
+
+    internal SemaphoreClient Semaphores { get; }
+
+    internal ElectionClient Elections { get; }
 
     internal CounterClient Counters { get; }
 

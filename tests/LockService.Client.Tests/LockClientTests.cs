@@ -34,7 +34,9 @@ public sealed class LockClientTests(ServiceFixture service) : IClassFixture<Serv
         await using LockServiceClient client = service.NewClient();
         await using LockHandle held = await client.Locks.AcquireAsync("needed");
 
-        LockServiceException refusal = await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.AcquireAsync("needed"));
+        LockServiceException refusal = await Assert.ThrowsAsync<LockServiceException>(() =>
+            client.Locks.AcquireAsync("needed", new() { Wait = TimeSpan.Zero })
+        );
 
         Assert.Equal(held.FencingToken, Assert.Single(Assert.IsType<LockHeldProblem>(refusal.Problem).Holders!).FencingToken);
     }

@@ -1,5 +1,6 @@
 using LockService.TestHost;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -28,7 +29,7 @@ public sealed class ServiceFixture(WarmHost host) : IDisposable
     }
 
     internal LockServiceClient NewClient(HttpMessageHandler? handler = null) =>
-        new(new LockServiceOptions { Url = Address, Handler = handler });
+        new(new LockServiceOptions { Url = Address, Handler = handler }, NullLogger<LockServiceClient>.Instance);
 
     public void Dispose() => Link.Dispose();
 }

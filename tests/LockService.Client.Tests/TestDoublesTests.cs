@@ -108,9 +108,9 @@ public sealed class TestDoublesTests
     public async Task Parts_of_a_substituted_client_are_substitutes()
     {
         LockServiceClient client = Substitute.For<LockServiceClient>();
-        client.Counters.IncrementAsync("invoices").Returns(new IncrementReply("invoices", 42, 41));
+        client.Counters.IncrementAsync("orders").Returns(new IncrementReply("orders", 42, 41));
 
-        Assert.Equal(42, (await client.Counters.IncrementAsync("invoices")).Value);
+        Assert.Equal(42, (await client.Counters.IncrementAsync("orders")).Value);
     }
 
     [Fact]

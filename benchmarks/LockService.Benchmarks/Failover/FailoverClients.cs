@@ -1,4 +1,5 @@
 using LockService.Client;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Benchmarks.Failover;
 
@@ -43,7 +44,10 @@ internal sealed class FailoverClients(Uri[] urls, LockServiceClient peer, FaultC
 
         async Task<double> RunAsync()
         {
-            await using var client = new LockServiceClient(new LockServiceOptions { Url = urls[0], OtherUrls = urls[1..] });
+            await using var client = new LockServiceClient(
+                new LockServiceOptions { Url = urls[0], OtherUrls = urls[1..] },
+                NullLogger<LockServiceClient>.Instance
+            );
             return await role(client, $"{Guid.NewGuid():N}");
         }
     }

@@ -2,6 +2,7 @@ using LockService.Benchmarks.Reporting;
 using LockService.Benchmarks.Servers;
 using LockService.Client;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Benchmarks.Failover;
 
@@ -43,7 +44,10 @@ internal sealed class FailoverSection(BenchmarkOptions options)
         string servers = $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}";
         await using var cluster = new FailoverCluster(ensemble);
         await cluster.StartAsync();
-        await using var peer = new LockServiceClient(new LockServiceOptions { Url = cluster.Healthy.Address });
+        await using var peer = new LockServiceClient(
+            new LockServiceOptions { Url = cluster.Healthy.Address },
+            NullLogger<LockServiceClient>.Instance
+        );
         List<string[]> lines = [];
         foreach (Row row in _rows)
         {

@@ -61,7 +61,7 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         SignalDispatcher signals
     )
     {
-        TimeSpan wait = options.Wait == Timeout.InfiniteTimeSpan ? period.Length : Durations.Min(options.Wait, period.Length);
+        TimeSpan wait = Durations.Min(Durations.ToFinite(context.Get(CommonOptions.Wait).Time), period.Length);
         await using LockHandle? held = await context.Client.Locks.TryAcquireAsync(name, options with { Wait = wait }, signals.Stop);
         if (held is not null && !CounterMayHaveExpired())
         {

@@ -3,9 +3,25 @@ using Medallion.Threading;
 namespace LockService.Client.Adapters;
 
 /// <summary>Implements the four acquire methods of the DistributedLock library with one function.</summary>
-/// <param name="acquire">Waits for the given time, and returns null if the resource is still taken.</param>
-internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire)
+/// <param name="acquire">Waits for the given time, and returns null if the resource is still taken. Without a time, it is a plain acquire.</param>
+internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHandle?>> acquire)
 {
+    internal static Attempt For(LockClient locks, string name, LockOptions options) =>
+        new(
+            async (wait, cancellationToken) =>
+                wait is null
+                    ? await locks.AcquireAsync(name, options, cancellationToken).ConfigureAwait(false)
+                    : await locks.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false)
+        );
+
+    internal static Attempt For(SemaphoreClient semaphores, string name, PermitOptions options) =>
+        new(
+            async (wait, cancellationToken) =>
+                wait is null
+                    ? await semaphores.AcquireAsync(name, options, cancellationToken).ConfigureAwait(false)
+                    : await semaphores.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false)
+        );
+
     internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
         Blocking(AcquireAsync(timeout, cancellationToken));
 
@@ -15,25 +31,25 @@ internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHan
     /// <exception cref="TimeoutException">The resource was still taken when the timeout elapsed.</exception>
     internal ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        ValueTask<IDistributedSynchronizationHandle?> attempt = TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
+        ValueTask<IDistributedSynchronizationHandle?> attempt = TryAcquireAsync(timeout, cancellationToken);
         return RequireAsync(attempt, timeout);
     }
 
     /// <summary>Validates the timeout synchronously, as the library's own implementations do.</summary>
-    internal ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    internal ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        if (timeout != Timeout.InfiniteTimeSpan)
+        if (timeout is { } time && time != Timeout.InfiniteTimeSpan)
         {
-            ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout.TotalMilliseconds, int.MaxValue, nameof(timeout));
+            ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero, nameof(timeout));
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(time.TotalMilliseconds, int.MaxValue, nameof(timeout));
         }
 
         return WrapAsync(acquire, timeout, cancellationToken);
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(
-        Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire,
-        TimeSpan timeout,
+        Func<TimeSpan?, CancellationToken, Task<LeaseHandle?>> acquire,
+        TimeSpan? timeout,
         CancellationToken cancellationToken
     )
     {

@@ -9,11 +9,7 @@ internal sealed class ServiceLock(LockClient locks, string name, TimeSpan ttl) :
 {
     public string Name { get; } = SafeName.Of(name);
 
-    private Attempt Exclusive =>
-        new(
-            async (wait, cancellationToken) =>
-                await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait }, cancellationToken).ConfigureAwait(false)
-        );
+    private Attempt Exclusive => Attempt.For(locks, Name, new LockOptions { Ttl = ttl });
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Exclusive.Acquire(timeout, cancellationToken);
@@ -73,22 +69,7 @@ internal sealed class ServiceReaderWriterLock(LockClient locks, string name, Tim
         CancellationToken cancellationToken = default
     ) => In(LockMode.Exclusive).TryAcquireAsync(timeout, cancellationToken);
 
-    private Attempt In(LockMode mode) =>
-        new(
-            async (wait, cancellationToken) =>
-                await locks
-                    .TryAcquireAsync(
-                        Name,
-                        new LockOptions
-                        {
-                            Ttl = ttl,
-                            Wait = wait,
-                            Mode = mode,
-                        },
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false)
-        );
+    private Attempt In(LockMode mode) => Attempt.For(locks, Name, new LockOptions { Ttl = ttl, Mode = mode });
 }
 
 /// <summary>Adapts a semaphore to the DistributedLock library. All users of a semaphore must pass the same count.</summary>
@@ -101,21 +82,7 @@ internal sealed class ServiceSemaphore(SemaphoreClient semaphores, string name, 
 
     /// <summary>Callers pass <c>int.MaxValue</c> to mean "unlimited", so the count is capped at the service's maximum.</summary>
     private Attempt One =>
-        new(
-            async (wait, cancellationToken) =>
-                await semaphores
-                    .TryAcquireAsync(
-                        Name,
-                        new PermitOptions
-                        {
-                            Ttl = ttl,
-                            Wait = wait,
-                            Limit = (int)Math.Min(MaxCount, SetSemaphoreRequest.MaxLimit),
-                        },
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false)
-        );
+        Attempt.For(semaphores, Name, new PermitOptions { Ttl = ttl, Limit = (int)Math.Min(MaxCount, SetSemaphoreRequest.MaxLimit) });
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         One.Acquire(timeout, cancellationToken);

@@ -43,7 +43,7 @@ internal sealed partial class ServiceCaller : IDisposable
     private readonly TimeSpan _retryTimeout;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
-    private long _warnedAt;
+    private readonly LogThrottle _retryWarnings;
 
     internal ServiceCaller(LockServiceOptions options, TimeProvider clock, ILogger logger)
     {
@@ -56,6 +56,7 @@ internal sealed partial class ServiceCaller : IDisposable
         _instances = new Instances(options.AllUrls, clock);
         _queue = new CallQueue(clock, WaitsEnded);
         _probes = new InstanceProbes(_http, _instances, clock, WaitsEnded);
+        _retryWarnings = new LogThrottle(s_warningInterval, clock);
         Waits = new WaitLimiter(this, _queue, clock);
     }
 
@@ -593,14 +594,7 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>Logs at most one warning every 30 s, however many calls are retrying.</summary>
     internal void WarnOfRetry(Problem problem, string howLong)
     {
-        long last = Volatile.Read(ref _warnedAt);
-        bool isDue = last == 0 || _clock.GetElapsedTime(last) >= s_warningInterval;
-        if (!isDue)
-        {
-            return;
-        }
-
-        if (Interlocked.CompareExchange(ref _warnedAt, _clock.GetTimestamp(), last) == last)
+        if (_retryWarnings.TryEnter())
         {
             Log.Retrying(_logger, problem.Detail, howLong);
         }

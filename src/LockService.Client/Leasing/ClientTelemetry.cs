@@ -47,6 +47,9 @@ internal static class ClientTelemetry
     /// <summary>Returns the kind of resource in a path such as <c>/v1/locks/report/acquire</c>.</summary>
     internal static string KindOf(string path) => path.Split('/')[2];
 
+    /// <summary>Returns the resource's name in such a path.</summary>
+    internal static string NameOf(string path) => Uri.UnescapeDataString(path.Split('/')[3]);
+
     /// <summary>Starts a span named after the operation and the kind of resource, such as <c>acquire locks</c>.</summary>
     internal static Activity? Start(string operation, string path, ActivityKind kind, string? linkedTraceParent = null)
     {
@@ -55,15 +58,13 @@ internal static class ClientTelemetry
             return null;
         }
 
-        string[] segments = path.Split('/');
-        string name = Uri.UnescapeDataString(segments[3]);
         ActivityLink[] links = ActivityContext.TryParse(linkedTraceParent, null, isRemote: true, out ActivityContext linked)
             ? [new(linked)]
             : [];
         return s_source
-            .StartActivity(kind, links: links, name: $"{operation} {segments[2]}")
-            ?.SetTag(KindTag, segments[2])
-            .SetTag(NameTag, name);
+            .StartActivity(kind, links: links, name: $"{operation} {KindOf(path)}")
+            ?.SetTag(KindTag, KindOf(path))
+            .SetTag(NameTag, NameOf(path));
     }
 
     internal static void RecordWait(Activity? span, string kind, TimeSpan time, string outcome)

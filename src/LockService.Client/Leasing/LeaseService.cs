@@ -29,6 +29,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>How long an application's callback on <c>Lost</c> can delay the release of an abandoned lease.</summary>
     private static readonly TimeSpan s_maxCallbackTime = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan s_waitWarningDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_waitWarningInterval = TimeSpan.FromMinutes(1);
+
     /// <summary>The error codes which mean that the resource was still taken when the wait ended.</summary>
     private static readonly string[] s_timeoutCodes =
     [
@@ -41,6 +44,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly TimeSpan _retryTimeout;
     private readonly ILogger _logger;
+    private readonly LogThrottle _waitWarnings;
     private readonly Renewals _renewals;
     private readonly RevokedLeases _revoked;
     private readonly CancellationTokenSource _stopConsumers = new();
@@ -52,6 +56,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     internal LeaseService(ServiceCaller calls, EventStream events, TimeSpan retryTimeout, TimeProvider clock, ILogger logger)
     {
         (Calls, _retryTimeout, _clock, _logger) = (calls, retryTimeout, clock, logger);
+        _waitWarnings = new LogThrottle(s_waitWarningInterval, clock);
         _renewals = new Renewals(RenewAsync, RenewLeasesRequest.MaxLeases, clock, logger);
         _revoked = new RevokedLeases(events, _renewals, clock);
         _stopWork = new Lazy<Task>(StopWorkAsync);
@@ -71,7 +76,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>The application's other work: undisposed handles, and functions that run under a lease.</summary>
     internal WaitGroup Work { get; } = new();
 
-    /// <summary>What disposal lets finish: releases, acks, nacks, warnings of lost leases, and acquires until they are withdrawn.</summary>
+    /// <summary>What disposal lets finish: releases, acks, nacks, warnings, and acquires until they are withdrawn.</summary>
     internal WaitGroup Cleanup { get; } = new();
 
     /// <summary>The messages whose handlers are running, by lease id.</summary>
@@ -101,6 +106,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_disposing.IsCancellationRequested, typeof(LockServiceClient));
         using var stop = new LinkedCancellation(cancellationToken, _disposing.Token);
         using Activity? span = ClientTelemetry.Start("acquire", path, ActivityKind.Internal);
+        using ITimer? warning = ScheduleWaitWarning(path, isTry, options);
         string kind = ClientTelemetry.KindOf(path);
         string outcome = "error";
         long start = _clock.GetTimestamp();
@@ -150,8 +156,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
         where TReply : class
     {
         long start = _clock.GetTimestamp();
-        bool isUnlimited = options.Wait == Timeout.InfiniteTimeSpan;
-        TimeSpan wait = options.Wait;
+        TimeSpan totalWait = options.Wait ?? (isTry ? TimeSpan.Zero : options.DefaultWait);
+        bool isUnlimited = totalWait == Timeout.InfiniteTimeSpan;
+        TimeSpan wait = totalWait;
         Call? lastCall = null;
         while (true)
         {
@@ -178,7 +185,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
                 // The response arrived so late that the lease has almost expired. Release it, or it would block the next attempt.
                 await ReleaseAsync(lease).ConfigureAwait(false);
-                if (!isUnlimited && _clock.GetElapsedTime(start) - _retryTimeout > options.Wait)
+                if (!isUnlimited && _clock.GetElapsedTime(start) - _retryTimeout > totalWait)
                 {
                     throw TtlTooShort(options.Ttl);
                 }
@@ -195,7 +202,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
             if (!isUnlimited)
             {
-                wait = Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
+                wait = Durations.Max(totalWait - _clock.GetElapsedTime(start), TimeSpan.Zero);
             }
         }
 
@@ -227,17 +234,29 @@ internal sealed partial class LeaseService : IAsyncDisposable
         }
     }
 
-    /// <summary>Records that the application gets a lease. A loss is logged in the background, because a logger may block.</summary>
-    internal void BeginHold(Lease lease, Action logLoss)
+    /// <summary>A caller who gave no wait may not expect one, as in a nested acquire. Candidates are expected to stand by.</summary>
+    private ITimer? ScheduleWaitWarning(string path, bool isTry, LeaseOptions options)
     {
-        lease.BeginHold(ClientTelemetry.KindOf(lease.Route!), () => StartCleanup(LogAsync));
-
-        Task LogAsync()
+        if (isTry || options.Wait is not null || options is not (LockOptions or PermitOptions))
         {
-            logLoss();
-            return Task.CompletedTask;
+            return null;
+        }
+
+        return _clock.CreateTimer(Warn, state: null, s_waitWarningDelay, Timeout.InfiniteTimeSpan);
+
+        void Warn(object? state)
+        {
+            if (_waitWarnings.TryEnter())
+            {
+                string kind = options is LockOptions ? "lock" : "semaphore";
+                LogInBackground(() => Log.StillWaiting(_logger, kind, ClientTelemetry.NameOf(path), s_waitWarningDelay.TotalSeconds));
+            }
         }
     }
+
+    /// <summary>Records that the application gets a lease.</summary>
+    internal void BeginHold(Lease lease, Action logLoss) =>
+        lease.BeginHold(ClientTelemetry.KindOf(lease.Route!), () => LogInBackground(logLoss));
 
     /// <summary>Renews a lease until it is lost or released.</summary>
     internal void Keep(Lease lease, TimeSpan ttl, LeaseHandle holder)
@@ -408,6 +427,14 @@ internal sealed partial class LeaseService : IAsyncDisposable
         return new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
     }
 
+    /// <summary>Keeps the application's logger, which may block or throw, off the threads of timers and of the watchdog.</summary>
+    private void LogInBackground(Action log) =>
+        StartCleanup(() =>
+        {
+            log();
+            return Task.CompletedTask;
+        });
+
     private void StartCleanup(Func<Task> cleanUp)
     {
         IDisposable running = Cleanup.Add();
@@ -447,6 +474,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
             EventName = LostEvent
         )]
         internal static partial void Lost(ILogger logger, string? resource);
+
+        [LoggerMessage(5, LogLevel.Warning, "Still waiting for {Kind} '{Name}' after {Seconds} s. Pass a Wait to set a limit.")]
+        internal static partial void StillWaiting(ILogger logger, string kind, string name, double seconds);
     }
 }
 

@@ -121,7 +121,7 @@ public sealed class CallQueueTests : IAsyncDisposable
     {
         using var giveUp = new CancellationTokenSource();
         _ = Start(64, name => _client.Counters.IncrementAsync(name));
-        Task cancelled = _client.Locks.AcquireAsync("a", s_long, giveUp.Token);
+        Task cancelled = _client.Locks.TryAcquireAsync("a", s_long, giveUp.Token);
         Task closed = _client.Counters.GetAsync("a");
 
         await giveUp.CancelAsync();

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace LockService.Client.Driver;
 
 /// <summary>The steps <c>start</c> and <c>finish</c>.</summary>
@@ -7,19 +9,19 @@ internal sealed class BackgroundWork
     private readonly TaskCompletionSource _finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _wrapper = Task.CompletedTask;
 
-    internal Task StartAsync(LockServiceClient client, string under, string name, TimeSpan ttl)
+    internal Task StartAsync(LockServiceClient client, string name, JsonObject step)
     {
-        _wrapper = under switch
+        _wrapper = (string?)step["under"] switch
         {
-            "lock" => client.Locks.WithLockAsync(name, (_, stop) => WorkAsync(stop), new() { Ttl = ttl }),
-            "campaign" => client.Elections.RunWhileLeaderAsync(name, (_, stop) => WorkAsync(stop), new() { Ttl = ttl }),
+            "lock" => client.Locks.WithLockAsync(name, (_, stop) => WorkAsync(stop), StepOptions.Lock(step)),
+            "campaign" => client.Elections.RunWhileLeaderAsync(name, (_, stop) => WorkAsync(stop), StepOptions.Campaign(step)),
             _ => WithPermitAsync(),
         };
         return Task.WhenAny(_started.Task, _wrapper).Unwrap();
 
         async Task WithPermitAsync()
         {
-            await using PermitHandle permit = await client.Semaphores.AcquireAsync(name, new() { Ttl = ttl });
+            await using PermitHandle permit = await client.Semaphores.AcquireAsync(name, StepOptions.Permits(step));
             await WorkAsync(permit.Lost);
         }
     }

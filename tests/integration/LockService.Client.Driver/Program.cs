@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using LockService.Client;
 using LockService.Client.Driver;
 using LockService.Contracts;
-using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Preview.Transactions;
 
@@ -50,21 +49,12 @@ async Task<JsonObject> ExecuteAsync(JsonObject step)
 async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
 {
     string name = (string?)step["name"] ?? (string?)step["key"] ?? "";
-    (TimeSpan ttl, TimeSpan wait) = (Time("ttlMs", 30_000), step["waitForever"] is null ? Time("waitMs", 0) : Timeout.InfiniteTimeSpan);
+    bool isTry = (bool?)step["try"] == true;
     switch ((string?)step["do"])
     {
         case "open":
-            Uri[] urls = [.. step["urls"]!.AsArray().Select(url => new Uri((string)url!))];
-            var options = new LockServiceOptions
-            {
-                Url = urls[0],
-                OtherUrls = urls[1..],
-                Key = (string?)step["key"],
-                KeyFile = (string?)step["keyFile"],
-                RetryTimeout = Time("retryTimeoutMs", 30_000),
-            };
             log = new WarningLog();
-            client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner }, log);
+            client = new LockServiceClient(StepOptions.Client(step), log);
             return new() { ["lacks"] = new JsonArray("dequeue", "atLeast") };
         case "close":
             // In .NET every lease has a scope, which ends when its handle is disposed.
@@ -73,7 +63,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
             await Task.WhenAll([client.DisposeAsync().AsTask(), .. open.Select(handle => handle.DisposeAsync().AsTask())]);
             return [];
         case "start":
-            await (started[name] = new BackgroundWork()).StartAsync(client, (string)step["under"]!, name, ttl);
+            await (started[name] = new BackgroundWork()).StartAsync(client, name, step);
             return [];
         case "finish":
             await started[name].FinishAsync();
@@ -95,48 +85,20 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
             await QueueSteps.StartConsumerAsync(client, name, step, RunStepAsync);
             return [];
         case "once":
-            JsonText value = await client.Once.GetOrComputeAsync(name, ComputeAsync, new() { Wait = wait }, stop);
+            JsonText value = await client.Once.GetOrComputeAsync(name, ComputeAsync, StepOptions.Once(step), stop);
             return new() { ["value"] = JsonNode.Parse(value.Utf8.Span) };
+        case "lock" when isTry:
+            return await HoldAsync(await client.Locks.TryAcquireAsync(name, StepOptions.Lock(step), stop));
         case "lock":
-            LockMode mode = (string?)step["mode"] == "shared" ? LockMode.Shared : LockMode.Exclusive;
-            return await HoldAsync(
-                await client.Locks.AcquireAsync(
-                    name,
-                    new()
-                    {
-                        Ttl = ttl,
-                        Wait = wait,
-                        Mode = mode,
-                    },
-                    stop
-                )
-            );
+            return await HoldAsync(await client.Locks.AcquireAsync(name, StepOptions.Lock(step), stop));
+        case "semaphore" when isTry:
+            return await HoldAsync(await client.Semaphores.TryAcquireAsync(name, StepOptions.Permits(step), stop));
         case "semaphore":
-            return await HoldAsync(
-                await client.Semaphores.AcquireAsync(
-                    name,
-                    new()
-                    {
-                        Ttl = ttl,
-                        Wait = wait,
-                        Permits = (int?)step["permits"] ?? 1,
-                    },
-                    stop
-                )
-            );
+            return await HoldAsync(await client.Semaphores.AcquireAsync(name, StepOptions.Permits(step), stop));
+        case "campaign" when isTry:
+            return await HoldAsync(await client.Elections.TryCampaignAsync(name, StepOptions.Campaign(step), stop));
         case "campaign":
-            return await HoldAsync(
-                await client.Elections.CampaignAsync(
-                    name,
-                    new()
-                    {
-                        Candidate = "driver",
-                        Ttl = ttl,
-                        Wait = wait,
-                    },
-                    stop
-                )
-            );
+            return await HoldAsync(await client.Elections.CampaignAsync(name, StepOptions.Campaign(step), stop));
         case "lease":
             return new()
             {
@@ -154,8 +116,10 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
         case "transact":
             var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };
             return new() { ["succeeded"] = (await client.Transactions.RunAsync(transaction, stop)).Succeeded };
+        case "increment" when step["by"] is { } by:
+            return new() { ["value"] = (await client.Counters.IncrementAsync(name, (long)by, stop)).Value };
         case "increment":
-            return new() { ["value"] = (await client.Counters.IncrementAsync(name, (long?)step["by"] ?? 1, stop)).Value };
+            return new() { ["value"] = (await client.Counters.IncrementAsync(name, stop)).Value };
         case "counter":
             return new() { ["value"] = (await client.Counters.GetAsync(name, stop))!.Value };
         case "put":
@@ -170,6 +134,8 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
                 : Failure(ErrorCodes.NotFound);
         case "enqueue":
             return await QueueSteps.EnqueueAsync(client, name, Json("body"), step);
+        case "enqueueAll":
+            return await QueueSteps.EnqueueAllAsync(client, name, step);
         case "ack":
             // The client acknowledges only through a consumer, which reports a rejected ack in its log. Disposal waits for that.
             using (var received = new CancellationTokenSource())
@@ -182,16 +148,9 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
         case "work":
             return await QueueSteps.WorkAsync(client, name, step);
         case "take":
-            TakeRateLimitReply taken = await client.RateLimits.TakeAsync(
-                name,
-                new()
-                {
-                    Limit = (long)step["limit"]!,
-                    WindowMs = (long)step["windowMs"]!,
-                    WaitMs = (long)wait.TotalMilliseconds,
-                },
-                stop
-            );
+            var take = new TakeRateLimitRequest { Limit = (long)step["limit"]!, WindowMs = (long)step["windowMs"]! };
+            take = take with { WaitMs = (long?)step["waitMs"] ?? take.WaitMs };
+            TakeRateLimitReply taken = await client.RateLimits.TakeAsync(name, take, stop);
             return taken.Allowed ? new() { ["remaining"] = taken.Remaining } : Failure(RateLimitErrorCodes.RateLimited, taken.RetryAfterMs);
         default:
             return new()
@@ -204,11 +163,16 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
                 ]),
             };
     }
-    TimeSpan Time(string field, double otherwise) => TimeSpan.FromMilliseconds((double?)step[field] ?? otherwise);
+    TimeSpan Time(string field) => TimeSpan.FromMilliseconds((double?)step[field] ?? 0);
     JsonText Json(string field) => new(Encoding.UTF8.GetBytes(step[field]?.ToJsonString() ?? "null"));
 
-    async Task<JsonObject> HoldAsync(LeaseHandle handle)
+    async Task<JsonObject> HoldAsync(LeaseHandle? handle)
     {
+        if (handle is null)
+        {
+            return new() { ["acquired"] = false };
+        }
+
         if (step["holdMs"] is null)
         {
             held[name] = handle;
@@ -216,7 +180,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
         }
         else
         {
-            await Task.Delay(Time("holdMs", 0), TimeProvider.System, CancellationToken.None);
+            await Task.Delay(Time("holdMs"), TimeProvider.System, CancellationToken.None);
             await handle.DisposeAsync();
         }
 
@@ -225,7 +189,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
 
     async Task<JsonText> ComputeAsync(CancellationToken cancellationToken)
     {
-        await Task.Delay(Time("busyMs", 0), TimeProvider.System, cancellationToken);
+        await Task.Delay(Time("busyMs"), TimeProvider.System, cancellationToken);
         return new JsonText("1"u8.ToArray());
     }
 

@@ -1,10 +1,12 @@
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Contracts;
+using LockService.Contracts.Queues;
 
 namespace LockService.Client.Driver;
 
-/// <summary>The steps <c>enqueue</c>, <c>consume</c> and <c>work</c>.</summary>
+/// <summary>The steps <c>enqueue</c>, <c>enqueueAll</c>, <c>consume</c> and <c>work</c>.</summary>
 internal static class QueueSteps
 {
     internal static async Task<JsonObject> EnqueueAsync(LockServiceClient client, string queue, JsonText body, JsonObject step)
@@ -15,8 +17,24 @@ internal static class QueueSteps
             producer.SetParentId(parent.TraceId, parent.SpanId, parent.TraceFlags).Start();
         }
 
-        var options = new EnqueueOptions { GroupId = (string?)step["groupId"], DeduplicationKey = (string?)step["deduplicationKey"] };
-        return new() { ["duplicate"] = (await client.Queues.EnqueueAsync(queue, body, options)).IsDuplicate };
+        Task<EnqueueResult> sending = StepOptions.Enqueue(step) is { } options
+            ? client.Queues.EnqueueAsync(queue, body, options)
+            : client.Queues.EnqueueAsync(queue, body);
+        return new() { ["duplicate"] = (await sending).IsDuplicate };
+    }
+
+    internal static async Task<JsonObject> EnqueueAllAsync(LockServiceClient client, string queue, JsonObject step)
+    {
+        IReadOnlyList<EnqueueResult> results = await client.Queues.EnqueueAllAsync(queue, [.. step["messages"]!.AsArray().Select(Parse)]);
+        return new() { ["duplicates"] = new JsonArray([.. results.Select(result => (JsonNode)result.IsDuplicate)]) };
+
+        static NewMessage Parse(JsonNode? message) =>
+            new()
+            {
+                Body = new JsonText(Encoding.UTF8.GetBytes(message!["body"]!.ToJsonString())),
+                GroupId = (string?)message["groupId"],
+                DeduplicationKey = (string?)message["deduplicationKey"],
+            };
     }
 
     /// <summary>Completes when the handler is running.</summary>
@@ -28,8 +46,7 @@ internal static class QueueSteps
     )
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var options = new ConsumerOptions { ShutdownTimeout = TimeSpan.FromMilliseconds((double?)step["shutdownTimeoutMs"] ?? 20_000) };
-        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, options);
+        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, StepOptions.Consumer(step));
         return Task.WhenAny(started.Task, consuming).Unwrap();
 
         async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken cancellationToken)
@@ -52,13 +69,7 @@ internal static class QueueSteps
         JsonArray bodies = [];
         JsonObject result = new() { ["bodies"] = bodies };
         using var stop = new CancellationTokenSource();
-        var options = new ConsumerOptions
-        {
-            Concurrency = (int?)step["concurrency"] ?? 1,
-            Lease = Time("leaseMs") ?? TimeSpan.FromSeconds(30),
-            RetryDelay = Time("retryDelayMs"),
-        };
-        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, options, stop.Token);
+        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, StepOptions.Consumer(step), stop.Token);
         if ((string?)step["stopAfter"] is { } counter)
         {
             await client.Counters.IncrementAsync(counter);
