@@ -23,6 +23,12 @@ public class QueueClient
     public virtual QueueMessageClient Messages => field ?? throw TestDoubles.NotOverridden(this);
 
     /// <summary>Serializes a value as JSON and enqueues it, exactly once. The queue is created if it does not exist.</summary>
+    /// <remarks>
+    /// A body's data is the public properties and fields of its runtime type. The call throws instead of sending less: for a subclass in a
+    /// property or a list of a base type that lacks <c>[JsonDerivedType]</c>, for <c>NaN</c>, and for half of a surrogate pair. A
+    /// <c>BigInteger</c>, a <c>StringBuilder</c>, an exception, a stack, a collection with properties of its own, and a type without public
+    /// members need a <c>JsonConverter</c>.
+    /// </remarks>
     /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
     /// <param name="queue">The queue's name.</param>
     /// <param name="body">The message body, at most 256 KiB as JSON. See <see cref="LockServiceOptions.SerializerOptions"/>.</param>

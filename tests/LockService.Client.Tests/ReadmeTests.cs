@@ -69,6 +69,32 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
     }
 
     [Fact]
+    public async Task Work_is_skipped_while_the_lock_is_held()
+    {
+        await using LockServiceClient client = service.NewClient();
+        int runs = 0;
+
+        await RunAsync();
+
+        Assert.Equal(1, runs);
+
+        async Task RunAsync()
+        {
+            await using LockHandle? handle = await client.Locks.TryAcquireAsync("report");
+            if (handle is not null)
+            {
+                await WriteReportAsync(handle.FencingToken, handle.Lost);
+            }
+        }
+
+        Task WriteReportAsync(long token, CancellationToken lost)
+        {
+            runs++;
+            return RunAsync();
+        }
+    }
+
+    [Fact]
     public async Task Daily_job_runs_until_one_run_has_neither_thrown_nor_lost_its_lock()
     {
         await using LockServiceClient client = service.NewClient();
@@ -111,10 +137,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
     public async Task Settings_configure_the_client_and_handlers_see_its_requests()
     {
         IConfigurationRoot settings = new ConfigurationBuilder()
-            .AddInMemoryCollection([
-                new("LockService:Url", $"http://127.0.0.1:1,{service.Address}"),
-                new("LockService:Owner", "billing-7"),
-            ])
+            .AddInMemoryCollection([new("LockService:Url", $"http://127.0.0.1:1,{service.Address}"), new("LockService:Owner", "billing-7")])
             .Build();
         var seen = new SeenHosts();
         var builder = new ServiceCollection();
@@ -138,7 +161,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
         using var loss = new CancellationTokenSource();
         var writer = new ReportWriter(new FakeLocks(new LockHandle("report", fencingToken: 7, lost: loss.Token)));
         Assert.Equal("with 7", await writer.WriteAsync());
-        await loss.CancelAsync(); // Simulates the loss of the lock.
+        await loss.CancelAsync();
 
         await Assert.ThrowsAsync<LeaseLostException>(writer.WriteAsync);
     }
@@ -152,11 +175,11 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
             .ReturnsAsync(() => new LockHandle("report", fencingToken: 7));
         var counters = new Mock<CounterClient>();
         counters
-            .Setup(c => c.IncrementAsync("invoices", It.IsAny<CancellationToken>()))
-            .ReturnsAsync(new IncrementReply("invoices", Value: 42, Previous: 41));
+            .Setup(c => c.IncrementAsync("orders", It.IsAny<CancellationToken>()))
+            .ReturnsAsync(new IncrementReply("orders", Value: 42, Previous: 41));
 
         Assert.Equal(7, await locks.Object.WithLockAsync("report", (handle, _) => Task.FromResult(handle.FencingToken)));
-        Assert.Equal(42, (await counters.Object.IncrementAsync("invoices")).Value);
+        Assert.Equal(42, (await counters.Object.IncrementAsync("orders")).Value);
     }
 
     [Fact]

@@ -79,7 +79,7 @@ public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<
             $"{_folder}/out/Program"
         );
 
-        Assert.Matches(@"^Holding the lock with fencing token \d+\.\nInvoice 1\nEnqueued \S+\n$", printed);
+        Assert.Matches(@"^Holding the lock with fencing token \d+\.\nOrder 1\nEnqueued \S+\n$", printed);
         Assert.False(
             (await service.Http.GetStringAsync(new Uri("/v1/locks/report", UriKind.Relative))).Contains(
                 "\"held\":true",
