@@ -50,9 +50,12 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
         return copy(fields, false);
     }
 
-    /** Waits until the resource is granted, for as long as that takes. */
+    /**
+     * Waits until the resource is granted, for as long as that takes. After 10 s it logs a warning, unless this client has logged one in
+     * the last minute. For an unlimited wait without the warning, pass {@code ChronoUnit.FOREVER.getDuration()}.
+     */
     public final Lease acquire() throws InterruptedException {
-        return acquire(Clock.FOREVER);
+        return client.waitWarnings.warnIfSlow(this, () -> acquire(Clock.FOREVER));
     }
 
     /**
@@ -65,7 +68,7 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
         return acquire(Clock.nanos(wait));
     }
 
-    /** Acquires the resource if it is free now. */
+    /** Acquires the resource if it is free now. An empty result means that it is taken; any other failure is an exception. */
     public final Optional<Lease> tryAcquire() {
         return Requester.unchecked(() -> tryAcquire(Duration.ZERO));
     }

@@ -144,7 +144,9 @@ public abstract class BackgroundTask implements AutoCloseable {
         try {
             stop();
             finish();
-            resource.requester.withdrawals.awaitIdle(stoppedAt + STOP_TIMEOUT);
+            if (!isWatcher()) {
+                resource.requester.withdrawals.awaitIdle(stoppedAt + STOP_TIMEOUT);
+            }
         } finally {
             resource.client.unregister(this);
             ended.countDown();

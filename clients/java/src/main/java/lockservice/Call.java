@@ -8,6 +8,7 @@ import java.net.URLEncoder;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jetbrains.annotations.Nullable;
 
 /** One API request, which may be sent several times. One thread builds it, and does not change it once it has been sent. */
@@ -49,8 +50,8 @@ final class Call {
     /** When the first attempt with the current idempotency key was sent. */
     long startedAt;
 
-    /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this undoes it. */
-    @Nullable Consumer<Response> undo;
+    /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this returns the call that undoes it. */
+    @Nullable Function<Response, @Nullable Call> undo;
 
     /** Gets a successful response at once, in the thread that sent the call. */
     Consumer<Response> onResponse = response -> {};
@@ -155,7 +156,7 @@ final class Call {
         return this;
     }
 
-    Call undoneBy(Consumer<Response> action) {
+    Call undoneBy(Function<Response, @Nullable Call> action) {
         undo = action;
         return this;
     }

@@ -32,6 +32,9 @@ public final class ClientBuilder {
      * Sets the base URLs of the service's instances, which may include a path. The client routes by resource, and fails over after
      * an error. The default is {@code LOCKSERVICE_URL}, or else {@code http://127.0.0.1:8080}. The variable, and each argument, can be a
      * comma-separated list. The URLs must belong to one installation, because two stores would each grant the same lock.
+     *
+     * <p>With HTTPS, {@code java.net.http} connects only to the first address of a host name, so list a URL for each instance or use a load
+     * balancer. Proxies are set with the JVM's {@code http.proxyHost} and {@code https.proxyHost} properties.
      */
     public ClientBuilder urls(String... baseUrls) {
         return urls(List.of(baseUrls));
@@ -105,6 +108,9 @@ public final class ClientBuilder {
      * Sets the mapper for message bodies and other values of the application. The client uses a copy that also rejects missing and null
      * record components, and values that would lose data. The default mapper ignores unknown fields, rejects NaN and infinities, reads
      * untyped decimal numbers as {@code BigDecimal}, and uses the Jackson modules that it finds on the class path.
+     *
+     * <p>A call throws {@link IllegalArgumentException} and sends nothing if its value contains an unpaired surrogate, map keys with the
+     * same text, or a type that Jackson cannot write, such as an {@code Optional} without {@code jackson-datatype-jdk8}.
      */
     public ClientBuilder objectMapper(ObjectMapper mapper) {
         objectMapper = Objects.requireNonNull(mapper, "mapper");

@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jetbrains.annotations.Nullable;
 
 /**
@@ -89,10 +89,16 @@ public final class DistributedQueue<T> extends Resource {
         return sendEnqueue(toFields(body, options)).as(EnqueueResult.class);
     }
 
-    /** Enqueues up to 100 messages, all or none, and returns their ids. */
-    public List<String> enqueueAll(List<? extends T> bodies) {
-        List<JsonNode> messages = bodies.stream().map(body -> toFields(body, MessageOptions.DEFAULT).json()).toList();
-        return sendEnqueue(Fields.of("messages", messages)).list("messageIds", String.class);
+    /**
+     * Enqueues 1 to 100 messages, all or none, and returns their results in the same order. The bodies may total 900 KiB. It throws the
+     * same exceptions as {@link #enqueue(Object)}.
+     */
+    public List<EnqueueResult> enqueueAll(List<? extends NewMessage<? extends T>> messages) {
+        List<JsonNode> batch = messages.stream().map(message -> toFields(message.body(), message.options()).json()).toList();
+        Response response = sendEnqueue(Fields.of("messages", batch));
+        List<String> ids = response.list("messageIds", String.class);
+        List<Boolean> duplicates = response.list("duplicates", Boolean.class);
+        return IntStream.range(0, ids.size()).mapToObj(i -> new EnqueueResult(ids.get(i), duplicates.get(i))).toList();
     }
 
     /** Prepares a worker that calls the handler for each message. Call {@link WorkerBuilder#start} on the result. */
@@ -125,10 +131,9 @@ public final class DistributedQueue<T> extends Resource {
 
     private List<Message<T>> leaseMessages(int max, Duration wait, Duration lease, Waits.Kind kind) throws InterruptedException {
         long ttl = MILLISECONDS.toNanos(lease.toMillis());
-        Consumer<Response> giveBack = late -> giveBack(toMessages(late, 0, ttl));
         Call call = Call.leaseRequest(path + "/dequeue", Fields.of("max", max).with("leaseMs", lease).with("owner", client.owner()))
                 .waiting(Clock.nanos(wait), kind)
-                .undoneBy(giveBack);
+                .undoneBy(late -> giveBackCall(toMessages(late, 0, ttl)));
         client.leases.activity.begin();
         try {
             Response response = requester.await(call);
@@ -140,7 +145,7 @@ public final class DistributedQueue<T> extends Resource {
             try {
                 return restartLeases(response, messages, ttl);
             } catch (LockServiceException | InterruptedException e) {
-                requester.withdrawals.start(() -> giveBack.accept(response));
+                giveBack(messages);
                 throw e;
             }
         } finally {
@@ -226,8 +231,7 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Sends an ack or nack regardless of interrupts. */
     void settle(String operation, Fields fields, List<LeaseState> leases, long retryLimit) {
-        Call call = Call.endLease(path + "/" + operation, fields.with("leaseIds", leases.stream().map(lease -> lease.id).toList()));
-        Response response = client.leases.sendCleanup(call.retryingAtMost(retryLimit));
+        Response response = client.leases.sendCleanup(settleCall(operation, fields, leases).retryingAtMost(retryLimit));
         // After a retry, "lost" may only mean that the first attempt has settled the messages.
         if (!response.mayBeDuplicate() && !response.field("lost").isEmpty()) {
             throw Problem.local("lease-lost", "It had expired or was revoked.").toException(null);
@@ -254,13 +258,15 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Returns messages that were leased but will not reach the application. */
     private void giveBack(List<Message<T>> messages) {
-        try {
-            if (!messages.isEmpty()) {
-                settle("nack", Message.RELEASED, leasesOf(messages), Requester.CLEANUP_TIMEOUT);
-            }
-        } catch (LockServiceException e) {
-            Threads.LOG.log(Level.DEBUG, "Messages of " + this + " are redelivered only when their leases expire.", e);
-        }
+        requester.withdrawals.add(path + "/dequeue", () -> giveBackCall(messages));
+    }
+
+    private @Nullable Call giveBackCall(List<Message<T>> messages) {
+        return messages.isEmpty() ? null : settleCall("nack", Message.RELEASED, leasesOf(messages));
+    }
+
+    private Call settleCall(String operation, Fields fields, List<LeaseState> leases) {
+        return Call.endLease(path + "/" + operation, fields.with("leaseIds", leases.stream().map(lease -> lease.id).toList()));
     }
 
     private List<Message<T>> toMessages(Response response, long leasedAt, long ttl) {

@@ -80,8 +80,13 @@ public final class Election extends Resource {
 
     /** Becomes the leader if there is none now. */
     public Optional<Lease> tryCampaign() {
+        return Requester.unchecked(() -> tryCampaign(Duration.ZERO));
+    }
+
+    /** Like {@link #campaign(Duration)}, but returns an empty result if the wait elapses. */
+    public Optional<Lease> tryCampaign(Duration wait) throws InterruptedException {
         try {
-            return Optional.of(Requester.unchecked(() -> campaign(Duration.ZERO)));
+            return Optional.of(campaign(wait));
         } catch (NotElectedException e) {
             return Optional.empty();
         }
@@ -104,7 +109,7 @@ public final class Election extends Resource {
     }
 
     /** Revokes the leader's lease, and records the reason in the audit log. Stop the leader first: it may not notice at once. */
-    public void forceRelease(@Nullable String reason) {
+    public void depose(@Nullable String reason) {
         requester.send(delete(reason));
     }
 

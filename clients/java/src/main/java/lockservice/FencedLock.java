@@ -1,7 +1,5 @@
 package lockservice;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +66,12 @@ public final class FencedLock implements Lock {
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-        tryLock(Clock.FOREVER, NANOSECONDS);
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        if (!reenter()) {
+            enter(lock.acquire());
+        }
     }
 
     /** Takes the lock if it is free now. Unlike {@code ReentrantLock.tryLock()}, it does not overtake waiters. */

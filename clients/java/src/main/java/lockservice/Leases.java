@@ -78,9 +78,7 @@ final class Leases {
             for (long remaining = wait; ; remaining = Math.max(end - Clock.now(), Math.min(wait, 1))) {
                 Call call = Call.leaseRequest(path, fields).waiting(remaining, kind).undoneBy(late -> {
                     Lease unwanted = toLease(resource, late);
-                    if (unwanted != null) {
-                        unwanted.release();
-                    }
+                    return unwanted == null ? null : releaseCall(List.of(unwanted.state), resource.path);
                 });
                 // Renewal must not wait for the caller. A virtual thread behind thousands of others may not run again within the TTL.
                 AtomicReference<Lease> granted = new AtomicReference<>();
@@ -151,7 +149,7 @@ final class Leases {
      */
     void release(List<LeaseState> leases, String route, long retryLimit) {
         long remaining = leases.stream().mapToLong(LeaseState::remaining).max().orElse(0);
-        Call call = Call.endLease("/v1/leases/release", idsOf(leases)).routedLike(route).retryingAtMost(Math.min(remaining, retryLimit));
+        Call call = releaseCall(leases, route).retryingAtMost(Math.min(remaining, retryLimit));
         try {
             Response response = sendCleanup(call);
             // After a retry, "lost" may only mean that the first attempt has released the leases.
@@ -191,14 +189,16 @@ final class Leases {
     }
 
     /** Waits for the work and the releases after {@link #close}. Work that closes the client does not wait for itself. */
-    void awaitClosed() {
+    void awaitClosed(long closingSince) {
         long start = Clock.now();
         activity.awaitIdle(start + BackgroundTask.STOP_TIMEOUT);
         if (!working.containsValue(Thread.currentThread())) {
             work.awaitIdle(start + BackgroundTask.STOP_TIMEOUT);
         }
-        requester.withdrawals.awaitIdle(start + Requester.CLEANUP_TIMEOUT);
-        cleanups.awaitIdle(start + Math.max(requester.retryTimeout, Requester.CLEANUP_TIMEOUT));
+        // Withdrawals continued while the workers stopped, so that time counts, unless a call has been cancelled since.
+        long withdrawingSince = Math.max(closingSince, requester.withdrawals.lastAddedAt());
+        requester.withdrawals.awaitIdle(Math.min(start, withdrawingSince) + Requester.CLEANUP_TIMEOUT);
+        cleanups.awaitIdle(start + requester.cleanupRetryTimeout());
     }
 
     static Fields idsOf(List<LeaseState> leases) {
@@ -219,6 +219,10 @@ final class Leases {
                 onRejected.accept(lease);
             }
         }
+    }
+
+    private static Call releaseCall(List<LeaseState> leases, String route) {
+        return Call.endLease("/v1/leases/release", idsOf(leases)).routedLike(route);
     }
 
     private @Nullable Lease toLease(Resource resource, Response response) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jetbrains.annotations.ApiStatus;
 
@@ -17,14 +18,20 @@ import org.jetbrains.annotations.ApiStatus;
  * applied once even if it is retried. Failures are unchecked {@link LockServiceException}s. Methods that wait throw
  * {@link InterruptedException}. If the thread is interrupted in any other method, the method keeps the interrupt status and throws a
  * {@code LockServiceException}, which is an {@link OutcomeUnknownException} if a write may have been applied.
+ * Releasing, unlocking, {@code ack} and {@code nack} work even in an interrupted thread.
+ *
+ * <p>The client uses only its own daemon threads. A call in flight occupies one of them, or two if it returns a future. Handlers, listeners
+ * and futures run in those threads, with the context class loader of the thread that started them, and without its thread-local values.
  */
 public final class LockServiceClient implements AutoCloseable {
     final Requester requester;
     final Leases leases;
     final Json json;
+    final WaitWarnings waitWarnings = new WaitWarnings();
     final Map<FencedLock.Owner, FencedLock.Hold> holds = new ConcurrentHashMap<>();
 
     private final String owner;
+    private final AtomicLong closingSince = new AtomicLong(Clock.FOREVER);
 
     /** Guards itself and {@code isStopped}. */
     private final Set<BackgroundTask> tasks = new HashSet<>();
@@ -105,7 +112,7 @@ public final class LockServiceClient implements AutoCloseable {
     /** Returns a handle for the cache key. */
     @ApiStatus.Experimental
     public Once once(String key) {
-        return new Once(this, key);
+        return new Once(this, key, null, null);
     }
 
     /** Lists the locks that are held or unavailable, and whose names start with the prefix. */
@@ -182,17 +189,19 @@ public final class LockServiceClient implements AutoCloseable {
      *   <li>It releases the leases, with the usual retries. The lease of interrupted work or of a {@link FencedLock} is renewed until the
      *       work has returned or unlocked, for which it waits up to 5 s. Every other lease that the client renews is released at once, so
      *       stop its work first.
+     *   <li>Meanwhile it waits up to 10 s for the withdrawals of cancelled calls.
      * </ol>
      *
      * <p>A task that calls this method does not wait for the tasks, and work under a lease does not wait for such work.
      */
     @Override
     public void close() {
+        closingSince.compareAndSet(Clock.FOREVER, Clock.now());
         stopTasks(task -> !task.isWatcher());
         stopTasks(BackgroundTask::isWatcher);
         requester.closeSignal.close();
         leases.close();
-        leases.awaitClosed();
+        leases.awaitClosed(closingSince.get());
         requester.credentials.closeConnections();
     }
 

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 final class Requester {
     static final long MAX_BACKOFF = SECONDS.toNanos(1);
 
-    /** Bounds each cleanup after a cancelled call, so that a process can exit during an outage. It outlasts one silent instance. */
+    /** Bounds the cleanups of a shutdown, so that a process can exit during an outage. It outlasts one silent instance. */
     static final long CLEANUP_TIMEOUT = Exchange.MAX_SILENCE + SECONDS.toNanos(2);
 
     /** How long one request of a worker or watcher waits. */
@@ -33,9 +33,7 @@ final class Requester {
     final CloseSignal closeSignal = new CloseSignal();
     final OutageClock outage = new OutageClock();
     final Probes probes = new Probes(this);
-
-    /** The withdrawals of calls that were given up. */
-    final Activity withdrawals = new Activity();
+    final Withdrawals withdrawals = new Withdrawals(this);
 
     /** When the attempts of a wait beyond {@link Call#MAX_WAIT} are resent. The idempotency key preserves the queue position. */
     long resendInterval = MINUTES.toNanos(9);
@@ -88,6 +86,11 @@ final class Requester {
     /** Sends a cleanup regardless of interrupts. */
     Response sendCleanup(Call call) {
         return holderCalls.runUninterruptibly(Math.min(retryTimeout, call.retryLimit), withoutWait(call));
+    }
+
+    /** The retry timeout for work in the background. Even if callers want to fail fast, that work must get past a silent instance. */
+    long cleanupRetryTimeout() {
+        return Math.max(retryTimeout, CLEANUP_TIMEOUT);
     }
 
     private Limiter.Sender withoutWait(Call call) {

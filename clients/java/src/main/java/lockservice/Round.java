@@ -3,11 +3,10 @@ package lockservice;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.lang.System.Logger.Level;
 import java.net.http.HttpTimeoutException;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jetbrains.annotations.Nullable;
 
 /** The attempts of a call that share one idempotency key. One thread at a time uses a round. */
@@ -21,7 +20,7 @@ final class Round {
      * Limits the retries of a write after an attempt with an unknown outcome. The service keeps an idempotency record for two minutes, and
      * would apply a later retry again. The remaining 10 s allow the last retry to connect and arrive.
      */
-    private static final long MAX_UNKNOWN_TIME = SECONDS.toNanos(110);
+    static final long MAX_UNKNOWN_TIME = SECONDS.toNanos(110);
 
     private final Requester requester;
     private final Call call;
@@ -199,22 +198,15 @@ final class Round {
      * that crossed the cancellation.
      */
     private void withdraw() {
-        Consumer<Response> undo = call.undo;
+        Function<Response, @Nullable Call> undo = call.undo;
         if (undo == null || !mayBeApplied) {
             return;
         }
         wait = 0;
         logsOutages = false;
-        retryTimeout = Requester.CLEANUP_TIMEOUT;
+        retryTimeout = requester.cleanupRetryTimeout();
         closeSignal = CloseSignal.NEVER;
-        requester.withdrawals.start(() -> {
-            try {
-                undo.accept(retry(request.waitingAtMost(0)));
-            } catch (LockServiceException | InterruptedException e) {
-                // A rejection is the normal result. After any other failure, a grant expires with its TTL.
-                Threads.LOG.log(Level.DEBUG, () -> "Withdrew " + call.path() + ": " + e.getMessage());
-            }
-        });
+        requester.withdrawals.add(call.path(), () -> undo.apply(retry(request.waitingAtMost(0))));
     }
 
     private OutcomeUnknownException outcomeUnknown() {

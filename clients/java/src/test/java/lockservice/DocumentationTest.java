@@ -46,7 +46,7 @@ class DocumentationTest extends TestService {
                 if (block.group(1).startsWith("Counter done")) {
                     className = "RunOnce";
                 }
-                String wrapper = "import java.time.*; import lockservice.*;"
+                String wrapper = "import java.time.*; import java.util.*; import lockservice.*;"
                         + " public class %s extends Snippet { protected void run() throws Exception { %s } }";
                 String source = isProgram ? block.group(1) : wrapper.formatted(className, block.group(1));
                 arguments.add(Files.writeString(classes.resolve(className + ".java"), source).toString());
@@ -64,7 +64,7 @@ class DocumentationTest extends TestService {
     void workerHandlesTheQuickStartsMessageAndExitsOnSigterm() throws Exception {
         assertEquals(0, start("QuickStart").waitFor());
         Process worker = start("MailWorker");
-        expectLine(worker, "Sending invoice");
+        expectLine(worker, "Confirming order");
 
         terminate(worker);
 
@@ -98,11 +98,11 @@ class DocumentationTest extends TestService {
     }
 
     @Test
-    void leaderSurvivesAForceReleaseAndResignsOnSigterm() throws Exception {
+    void leaderSurvivesBeingDeposedAndResignsOnSigterm() throws Exception {
         Process leader = start("Leader");
         expectLine(leader, "Leading in term");
 
-        client.election("scheduler").forceRelease("test");
+        client.election("scheduler").depose("test");
         expectLine(leader, "No longer leading");
         expectLine(leader, "Leading in term");
         terminate(leader);

@@ -14,11 +14,13 @@ import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -74,7 +76,11 @@ public final class Driver {
 
     private Object answer(JsonNode step) {
         try {
-            return run(step);
+            try {
+                return run(step);
+            } catch (ExecutionException e) {
+                throw (Exception) e.getCause();
+            }
         } catch (LockServiceException e) {
             Map<String, Object> result = new HashMap<>();
             result.put("error", e.getClass() == LockServiceException.class ? "ServiceError" : nameOf(e));
@@ -89,28 +95,22 @@ public final class Driver {
 
     private Object run(JsonNode step) throws Exception {
         String name = step.path("name").asText();
-        Duration ttl = Duration.ofMillis(step.path("ttlMs").asLong(30_000));
-        Duration wait = step.path("waitForever").asBoolean() ? Duration.ofSeconds(Long.MAX_VALUE) : millis(step, "waitMs");
+        Duration wait = waitOf(step).orElse(Duration.ZERO); // For the methods that require a wait.
         switch (step.get("do").asText()) {
             case "open" -> open(step);
             case "close" -> client.close();
-            case "lock" -> {
-                LockMode mode = step.path("mode").asText().equals("shared") ? LockMode.SHARED : LockMode.EXCLUSIVE;
-                DistributedLock lock = step.has("mode") ? client.lock(name).withTtl(ttl).withMode(mode) : client.lock(name).withTtl(ttl);
-                return step.has("cancelAfterMs") ? cancel(lock.acquireAsync(wait), step) : keep(step, lock.acquire(wait));
-            }
-            case "semaphore" -> {
-                return keep(step, client.semaphore(name).withTtl(ttl).withPermits(step.path("permits").asInt(1)).acquire(wait));
+            case "lock", "semaphore" -> {
+                return acquire(acquirable(step.get("do").asText(), step), step);
             }
             case "campaign" -> {
-                return keep(step, client.election(name).withTtl(ttl).campaign(wait));
+                return campaign(step);
             }
             case "spawn" -> spawn(step);
             case "join" -> {
                 return Map.of("outcomes", join(step.get("id").asText()));
             }
             case "consume" -> consume(name, step);
-            case "start" -> start(name, step.get("under").asText(), ttl);
+            case "start" -> start(name, step);
             case "finish" -> finishers.get(name).call();
             case "lease" -> {
                 Lease lease = leases.get(name);
@@ -133,7 +133,8 @@ public final class Driver {
                 return Map.of("succeeded", client.transact(List.of(), List.of(release), List.of()).succeeded());
             }
             case "increment" -> {
-                return Map.of("value", client.counter(name).increment(step.path("by").asLong(1)));
+                Counter counter = client.counter(name);
+                return Map.of("value", step.has("by") ? counter.increment(step.get("by").asLong()) : counter.increment());
             }
             case "counter" -> {
                 if (step.has("atLeast")) {
@@ -147,18 +148,28 @@ public final class Driver {
                 return Map.of("value", value.as(JsonNode.class), "etag", value.etag());
             }
             case "enqueue" -> {
-                MessageOptions options = MessageOptions.DEFAULT
-                        .withGroupId(step.path("groupId").textValue())
-                        .withDeduplicationKey(step.path("deduplicationKey").textValue());
-                return client.queue(name, JsonNode.class)
-                        .withTraceparent(step.path("traceparent").textValue())
-                        .enqueue(step.get("body"), options);
+                DistributedQueue<JsonNode> queue = client.queue(name, JsonNode.class);
+                queue = step.has("traceparent") ? queue.withTraceparent(step.get("traceparent").asText()) : queue;
+                Optional<MessageOptions> options = optionsOf(step);
+                return options.isPresent() ? queue.enqueue(step.get("body"), options.get()) : queue.enqueue(step.get("body"));
+            }
+            case "enqueueAll" -> {
+                List<NewMessage<JsonNode>> messages = new ArrayList<>();
+                for (JsonNode message : step.get("messages")) {
+                    JsonNode body = message.get("body");
+                    messages.add(optionsOf(message).map(options -> new NewMessage<>(body, options)).orElse(new NewMessage<>(body)));
+                }
+                List<DistributedQueue.EnqueueResult> results = client.queue(name, JsonNode.class).enqueueAll(messages);
+                return Map.of("duplicates", results.stream().map(DistributedQueue.EnqueueResult::duplicate).toList());
             }
             case "dequeue" -> {
                 return Map.of("count", client.queue(name, JsonNode.class).dequeue(1, wait).size());
             }
             case "once" -> {
-                return Map.of("value", client.once(name).get(Integer.class, Duration.ofMinutes(10), lease -> {
+                Once once = client.once(name);
+                once = option(step, "ttlMs").map(once::withTtl).orElse(once);
+                once = option(step, "valueTtlMs").map(once::withValueTtl).orElse(once);
+                return Map.of("value", once.get(Integer.class, lease -> {
                     Thread.sleep(step.path("busyMs").asLong());
                     return 1;
                 }));
@@ -169,7 +180,7 @@ public final class Driver {
             }
             case "take" -> {
                 RateLimit limit = client.rateLimit(name, step.get("limit").asLong(), millis(step, "windowMs"));
-                return Map.of("remaining", limit.take(1, wait).remaining());
+                return Map.of("remaining", (step.has("waitMs") ? limit.take(1, wait) : limit.take(1)).remaining());
             }
             case "locks" -> {
                 return Map.of("names", client.locks(step.get("prefix").asText()).stream().map(DistributedLock.State::name).toList());
@@ -231,38 +242,91 @@ public final class Driver {
                 new CountDownLatch(1).await();
             }
         };
-        client.queue(name, JsonNode.class).worker(handler).shutdownTimeout(millis(step, "shutdownTimeoutMs")).start();
+        WorkerBuilder<JsonNode> builder = client.queue(name, JsonNode.class).worker(handler);
+        option(step, "shutdownTimeoutMs").ifPresent(builder::shutdownTimeout);
+        builder.start();
         running.await();
     }
 
-    private void start(String name, String under, Duration ttl) throws Exception {
+    private void start(String name, JsonNode step) throws Exception {
         CompletableFuture<Thread> started = new CompletableFuture<>();
         CompletableFuture<Void> finish = new CompletableFuture<>();
         Lease.Task<Exception> work = lease -> {
             started.complete(Thread.currentThread());
             try {
-                new CountDownLatch(1).await();
+                finish.get();
             } finally {
                 finish.join();
             }
         };
-        if (under.equals("campaign")) {
-            client.election(name).withTtl(ttl).withShutdownTimeout(Duration.ZERO).runWhileLeader(work);
-        } else {
-            Acquirable<?> resource = under.equals("lock") ? client.lock(name) : client.semaphore(name);
-            Lease lease = resource.withTtl(ttl).acquire();
-            Callable<Void> wrapper = () -> {
-                lease.run(work);
-                return null;
-            };
-            Threads.daemon(name, new FutureTask<>(wrapper)).start();
-        }
+        String under = step.get("under").asText();
+        Optional<Duration> wait = waitOf(step);
+        Callable<Void> wrapper = () -> {
+            if (under.equals("campaign") && wait.isPresent()) {
+                election(step).campaign(wait.get()).run(work);
+            } else if (under.equals("campaign")) {
+                election(step).runWhileLeader(work).join();
+            } else if (wait.isPresent()) {
+                acquirable(under, step).acquire(wait.get()).run(work);
+            } else {
+                acquirable(under, step).run(work);
+            }
+            return null;
+        };
+        Threads.daemon(name, () -> {
+            try {
+                wrapper.call();
+            } catch (Exception e) {
+                started.completeExceptionally(e);
+            }
+        }).start();
         Thread thread = started.get();
         finishers.put(name, () -> {
             finish.complete(null);
             thread.join();
             return null;
         });
+    }
+
+    private Acquirable<?> acquirable(String kind, JsonNode step) {
+        String name = step.get("name").asText();
+        Acquirable<?> resource;
+        if (kind.equals("lock")) {
+            LockMode mode = step.path("mode").asText().equals("shared") ? LockMode.SHARED : LockMode.EXCLUSIVE;
+            resource = step.has("mode") ? client.lock(name).withMode(mode) : client.lock(name);
+        } else {
+            resource = step.has("permits") ? client.semaphore(name).withPermits(step.get("permits").asInt()) : client.semaphore(name);
+        }
+        return step.has("ttlMs") ? resource.withTtl(millis(step, "ttlMs")) : resource;
+    }
+
+    private Election election(JsonNode step) {
+        Election election = client.election(step.get("name").asText());
+        return option(step, "ttlMs").map(election::withTtl).orElse(election);
+    }
+
+    private Object acquire(Acquirable<?> resource, JsonNode step) throws Exception {
+        Optional<Duration> wait = waitOf(step);
+        if (step.path("try").asBoolean()) {
+            return keep(step, wait.isPresent() ? resource.tryAcquire(wait.get()) : resource.tryAcquire());
+        }
+        if (step.has("cancelAfterMs")) {
+            return cancel(wait.isPresent() ? resource.acquireAsync(wait.get()) : resource.acquireAsync(), step);
+        }
+        return keep(step, wait.isPresent() ? resource.acquire(wait.get()) : resource.acquire());
+    }
+
+    private Object campaign(JsonNode step) throws InterruptedException {
+        Election election = election(step);
+        Optional<Duration> wait = waitOf(step);
+        if (step.path("try").asBoolean()) {
+            return keep(step, wait.isPresent() ? election.tryCampaign(wait.get()) : election.tryCampaign());
+        }
+        return keep(step, wait.isPresent() ? election.campaign(wait.get()) : election.campaign());
+    }
+
+    private Object keep(JsonNode step, Optional<Lease> lease) throws InterruptedException {
+        return lease.isPresent() ? keep(step, lease.get()) : Map.of("acquired", false);
     }
 
     private Object keep(JsonNode step, Lease lease) throws InterruptedException {
@@ -279,8 +343,6 @@ public final class Driver {
             return keep(step, acquiring.get(step.get("cancelAfterMs").asLong(), MILLISECONDS));
         } catch (TimeoutException e) {
             return acquiring.cancel(true) ? Map.of("error", "Cancelled") : keep(step, acquiring.get());
-        } catch (ExecutionException e) {
-            throw (Exception) e.getCause();
         }
     }
 
@@ -316,19 +378,35 @@ public final class Driver {
                 }
             }
         });
-        if (step.has("leaseMs")) {
-            builder.lease(millis(step, "leaseMs"));
+        option(step, "leaseMs").ifPresent(builder::lease);
+        option(step, "retryDelayMs").ifPresent(builder::retryDelay);
+        if (step.has("concurrency")) {
+            builder.concurrency(step.get("concurrency").asInt());
         }
-        if (step.has("retryDelayMs")) {
-            builder.retryDelay(millis(step, "retryDelayMs"));
-        }
-        worker.complete(builder.concurrency(step.path("concurrency").asInt(1)).start());
+        worker.complete(builder.start());
         if (step.has("stopAfter")) {
             client.counter(step.get("stopAfter").asText()).increment();
             worker.join().stop();
         }
         worker.join().join();
         return result;
+    }
+
+    private static Optional<MessageOptions> optionsOf(JsonNode message) {
+        if (!message.has("groupId") && !message.has("deduplicationKey")) {
+            return Optional.empty();
+        }
+        return Optional.of(MessageOptions.DEFAULT
+                .withGroupId(message.path("groupId").textValue())
+                .withDeduplicationKey(message.path("deduplicationKey").textValue()));
+    }
+
+    private static Optional<Duration> waitOf(JsonNode step) {
+        return step.path("waitForever").asBoolean() ? Optional.of(ChronoUnit.FOREVER.getDuration()) : option(step, "waitMs");
+    }
+
+    private static Optional<Duration> option(JsonNode step, String field) {
+        return step.has(field) ? Optional.of(millis(step, field)) : Optional.empty();
     }
 
     private static Duration millis(JsonNode step, String field) {

@@ -27,7 +27,7 @@ class ElectionTest extends TestService {
         });
         long first = terms.take();
 
-        other.election(name).forceRelease("test");
+        other.election(name).depose("test");
         assertTrue(terms.take() > first);
 
         candidate.close();
@@ -94,6 +94,7 @@ class ElectionTest extends TestService {
         election.proclaim(leadership, "b");
         assertEquals("b", client.elections(name).get(0).leader().value().asText());
         assertTrue(other.election(name).tryCampaign().isEmpty());
+        assertTrue(other.election(name).tryCampaign(Duration.ofMillis(50)).isEmpty());
         CompletableFuture<Lease> successor = other.election(name).campaignAsync();
         eventually(() -> election.get().candidates().contains("bob"));
 

@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,35 @@ class LimiterTest extends TestService {
             }
             assertInstanceOf(ClientClosedException.class, queued.get(1).failure());
             assertEquals(List.of(), service.requestsTo("/queued/increment"));
+        }
+    }
+
+    @Test
+    void withdrawalsAreLimitedDoNotBlockAHolderAndAreDroppedAfter110Seconds() throws Exception {
+        CountDownLatch resumed = new CountDownLatch(1);
+        FakeService.Script script = request -> {
+            if (request.path().endsWith("/paused/acquire")) {
+                resumed.await();
+            }
+            return request.path().endsWith("/renew") ? Reply.renewed(600_000) : Reply.grant(600_000);
+        };
+        try (FakeService service = new FakeService(script);
+                LockServiceClient busy = service.client().retryTimeout(LONG).build()) {
+            AtomicLong seconds = new AtomicLong();
+            busy.requester.recordClock = () -> TimeUnit.SECONDS.toNanos(seconds.get());
+            List<Background<Lease>> calls = burst(80, () -> busy.lock("paused").acquire(LONG));
+            eventually(() -> service.callsTo("/acquire") == 80);
+
+            cancel(calls.subList(0, 75));
+            eventually(() -> withdrawnCalls(service) >= 64);
+            busy.lock(name).run(Lease::renew);
+            seconds.set(2);
+            cancel(calls.subList(75, 80));
+            seconds.set(111);
+            resumed.countDown();
+
+            busy.requester.withdrawals.awaitIdle(Clock.FOREVER);
+            assertEquals(64 + 5, withdrawnCalls(service));
         }
     }
 
@@ -77,6 +107,19 @@ class LimiterTest extends TestService {
     @EnabledOnOs(OS.LINUX)
     void errorSaysThatNoFileIsLeftAndNothingWasSent() throws Exception {
         runJava(NoFiles.class.getName(), name);
+    }
+
+    private static void cancel(List<Background<Lease>> calls) {
+        calls.forEach(call -> call.thread().interrupt());
+        calls.forEach(Background::failure);
+    }
+
+    private static long withdrawnCalls(FakeService service) {
+        return service.requestsTo("/paused/acquire").stream()
+                .filter(request -> request.header("Prefer").contains("wait=0"))
+                .map(request -> request.header("Idempotency-Key"))
+                .distinct()
+                .count();
     }
 
     private static <T> List<Background<T>> burst(int count, Callable<T> call) {

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -30,6 +32,26 @@ class LockTest extends TestService {
 
         first.close();
         assertTrue(other.lock(name).acquireAsync().get().fencingToken() > first.fencingToken());
+    }
+
+    @Test
+    void onlyAnAcquireWithoutAWaitWarnsAndEachClientWarnsOnce() throws Exception {
+        other.lock(name).acquire(LONG);
+        other.semaphore(name).withLimit(1).acquire(LONG);
+        client.waitWarnings.delay = 0;
+        other.waitWarnings.delay = 0;
+        try (Warnings warnings = new Warnings(name + "' after")) {
+            other.lock(name).acquireAsync(ChronoUnit.FOREVER.getDuration());
+            for (int i = 0; i < 2; i++) {
+                inThread(() -> assertThrows(ClientClosedException.class, client.lock(name).asLock()::lockInterruptibly));
+            }
+            awaitWaiters(3);
+            other.semaphore(name).withLimit(1).acquireAsync();
+
+            eventually(() -> warnings.messages.size() >= 2);
+            String text = "Still waiting for %s '" + name + "' after 10 s. Pass a wait to set a limit.";
+            assertEquals(List.of(text.formatted("lock"), text.formatted("semaphore")), warnings.messages);
+        }
     }
 
     @Test

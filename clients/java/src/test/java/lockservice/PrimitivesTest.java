@@ -99,12 +99,12 @@ class PrimitivesTest extends TestService {
 
     @Test
     void onceCachesOnlyASuccessfulComputation() throws Exception {
-        assertThrows(IOException.class, () -> client.once(name).get(String.class, LONG, lease -> {
+        assertThrows(IOException.class, () -> client.once(name).get(String.class, lease -> {
             throw new IOException();
         }));
 
-        assertEquals("a", client.once(name).get(String.class, LONG, lease -> "a"));
-        assertEquals("a", other.once(name).get(String.class, LONG, lease -> "b"));
+        assertEquals("a", client.once(name).withValueTtl(LONG).get(String.class, lease -> "a"));
+        assertEquals("a", other.once(name).get(String.class, lease -> "b"));
     }
 
     @Test

@@ -109,7 +109,7 @@ class QueueTest extends TestService {
     @Test
     void handlersRunConcurrentlyUpToTheLimit() throws Exception {
         Semaphore proceed = new Semaphore(0);
-        queue.enqueueAll(Collections.nCopies(5, new Mail("ann")));
+        queue.enqueueAll(Collections.nCopies(5, new NewMessage<>(new Mail("ann"))));
 
         queue.worker(message -> proceed.acquire()).concurrency(3).start();
 
@@ -145,7 +145,7 @@ class QueueTest extends TestService {
     void afterTheShutdownTimeoutEachMessageIsReturnedWhenItsHandlerEnds() throws Exception {
         Semaphore never = new Semaphore(0);
         CountDownLatch interrupted = new CountDownLatch(1);
-        queue.enqueueAll(List.of(new Mail("swallows"), new Mail("ignores")));
+        queue.enqueueAll(List.of(new NewMessage<>(new Mail("swallows")), new NewMessage<>(new Mail("ignores"))));
         MessageHandler<Mail> handler = message -> {
             if (message.body().to().equals("ignores")) {
                 never.acquireUninterruptibly();

@@ -36,6 +36,8 @@ class ValuesTest extends TestService {
                 new Mail(Optional.of("ann")),
                 BitSet.valueOf(new long[] {5}),
                 Stream.of(1),
+                MessageOptions.DEFAULT,
+                List.of(new NewMessage<>(1)),
                 Map.of(1, "a", "1", "b"),
                 List.of(Double.NaN),
                 new float[] {Float.POSITIVE_INFINITY},
@@ -43,10 +45,10 @@ class ValuesTest extends TestService {
 
         assertAll(values.map(value -> () -> {
             assertThrows(IllegalArgumentException.class, () -> queue.enqueue(value), value.getClass().getName());
-            assertThrows(IllegalArgumentException.class, () -> queue.enqueueAll(List.of(1, value)));
+            assertThrows(IllegalArgumentException.class, () -> queue.enqueueAll(List.of(new NewMessage<>(1), new NewMessage<>(value))));
             assertThrows(IllegalArgumentException.class, () -> enqueueInATransaction(value));
             assertThrows(IllegalArgumentException.class, () -> client.config(name).put(value));
-            assertThrows(IllegalArgumentException.class, () -> client.once(name).get(Object.class, LONG, lease -> value));
+            assertThrows(IllegalArgumentException.class, () -> client.once(name).get(Object.class, lease -> value));
         }));
     }
 
@@ -81,7 +83,7 @@ class ValuesTest extends TestService {
     void untypedNumbersKeepAllTheirDigits() throws Exception {
         List<Number> numbers = List.of(new BigDecimal("0.100000000000000000000000010"), BigInteger.TEN.pow(30), (1L << 53) + 1);
 
-        queue.enqueueAll(List.of(numbers));
+        queue.enqueueAll(List.of(new NewMessage<>(numbers)));
         client.config(name).put(numbers);
 
         assertEquals(numbers, queue.dequeue(1, LONG).get(0).body());
