@@ -3,6 +3,7 @@ package lockservice_test
 import (
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -92,4 +93,25 @@ func TestStuckWithdrawalsAreLimitedAndBlockNeitherHoldersNorConsumersNorClose(t 
 	if replays.Load() != 64 || nacks.Load() != 1 {
 		t.Errorf("%d acquires were withdrawn, and %d messages were returned.", replays.Load(), nacks.Load())
 	}
+}
+
+func TestCancelledCallsLeaveALimitedNumberOfDials(t *testing.T) {
+	t.Parallel()
+	var dials atomic.Int32
+	cancels := make(chan context.CancelFunc, 1)
+	silent := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		dials.Add(1)
+		defer dials.Add(-1)
+		(<-cancels)()
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}}
+	c := must(lockservice.New(&lockservice.Options{HTTPClient: &http.Client{Transport: silent}}))(t)
+	defer c.Close()
+	for i := 0; i < 600; i++ {
+		call, cancel := context.WithCancel(ctx)
+		cancels <- cancel
+		expectError(t, errorOf(c.Lock("n").Acquire(call)), context.Canceled)
+	}
+	eventually(t, "most dials have ended", func() bool { return dials.Load() <= 256 })
 }

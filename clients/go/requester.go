@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -27,6 +28,7 @@ const (
 	// fail over from one silent instance.
 	cleanupTimeout    = maxSilence + 2*time.Second
 	outageLogInterval = 10 * time.Second
+	maxAbandonedDials = 256
 )
 
 var errNoFiles = errors.New("this process has too many open files, so nothing was sent; raise its limit (ulimit -n)")
@@ -51,6 +53,8 @@ type requester struct {
 	outageLog  throttle
 	// probed has the base URLs of the instances that have a probe.
 	probed sync.Map
+	// abandonedDials counts the attempts that were cancelled before they had a connection.
+	abandonedDials atomic.Int64
 	// recordClock measures the age of idempotency records. Tests replace it.
 	recordClock func() time.Duration
 }
@@ -254,6 +258,7 @@ func (r *requester) attempt(caller context.Context, baseURL string, call call, t
 		result.response, err = a.read(httpResponse, result.sentAt)
 	} else if caller.Err() != nil {
 		r.startProbe(baseURL)
+		r.limitAbandonedDials(a)
 	}
 	switch status := result.status; {
 	case err != nil:
@@ -327,6 +332,15 @@ func (r *requester) blame(a *attempt, baseURL string, problem *Error) {
 	if problem.isInstanceFailure() && !a.hasFailedLocally {
 		r.instances.fail(baseURL)
 		// Behind a TCP load balancer, pooled connections may lead to the same instance.
+		r.credentials.http(false).CloseIdleConnections()
+	}
+}
+
+// limitAbandonedDials takes a cancelled attempt. Since Go 1.23, its dial and TLS handshake continue, so calls with deadlines would use up
+// the open files while an instance is frozen. CloseIdleConnections ends such dials. It is not called every time, because a caller whose
+// deadline is shorter than a handshake would then never get a connection.
+func (r *requester) limitAbandonedDials(a *attempt) {
+	if !a.mayHaveBeenSent() && r.abandonedDials.Add(1)%maxAbandonedDials == 0 {
 		r.credentials.http(false).CloseIdleConnections()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "example.com/lockservice/lockservice/clients/go"
@@ -41,7 +42,8 @@ func (s *step) UnmarshalJSON(text []byte) error {
 }
 
 var (
-	client *Client
+	client   *Client
+	isClosed atomic.Bool
 	// spawned has the outcomes of each step "spawn".
 	spawned = map[string]chan string{}
 	// stored guards leases and work against spawned steps.
@@ -113,12 +115,14 @@ func (s step) execute() (any, error) {
 func (s step) run(ctx context.Context) (result any, err error) {
 	switch s.Do {
 	case "open":
+		isClosed.Store(false)
 		client, err = New(&Options{
 			URLs: s.URLs, Key: NewSecret(s.Key), KeyFile: s.KeyFile, Owner: s.Owner,
 			RetryTimeout: ms(s.RetryTimeoutMs),
 		})
 	case "close":
 		client.Close()
+		isClosed.Store(true)
 	case "lock":
 		lock := client.Lock(s.Name)
 		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: s.wait(), Mode: LockMode(s.Mode)})
@@ -305,8 +309,11 @@ func (s step) start() error {
 	go func() {
 		ended <- s.runUnderLease(context.Background(), func(ctx context.Context, _ *Lease) error {
 			close(started)
-			<-ctx.Done()
 			<-finish
+			if isClosed.Load() {
+				// Closing must have asked the work to stop.
+				<-ctx.Done()
+			}
 			return nil
 		})
 	}()
