@@ -84,6 +84,18 @@ restores_backup_taken_under_load() {
 echo '--- Backup and restore'
 restores_backup_taken_under_load /var/lib/lockservice first
 
+echo '--- Scheduled backups delete only old backups, and only after a success'
+backups=root/var/backups/lockservice
+touch -d '16 days ago' "$backups"/{old.backup,restored-tokens}
+fails_with failed follow backup-and-restore 'Schedule backups' data=/srv/elsewhere
+prints lockservice-backup machine systemctl --failed
+[[ -e $backups/old.backup ]]
+follow backup-and-restore 'Schedule backups' data=/var/lib/lockservice
+kept=("$backups"/*.backup)
+[[ ${#kept[@]} -ge 2 && ! -e $backups/old.backup && -s $backups/restored-tokens ]]
+prints lockservice-backup machine systemctl list-timers
+machine systemctl disable --now lockservice-backup.timer
+
 echo '--- A crash and an upgrade keep the leases and the settings'
 lease=$(post locks/kept/acquire '{"ttlMs":3600000}' | jq -c '{leaseId}')
 process=$(property MainPID)
@@ -126,12 +138,24 @@ get queues/emails | jq -e '.ready == 0 and .leased == 0 and .delayed == 0'
 get counters/second
 
 echo '--- Port 443'
-machine openssl req -x509 -newkey rsa:2048 -nodes -quiet -subj /CN=localhost -keyout /etc/lockservice/tls.key -out /etc/lockservice/tls.crt
+follow security 'Use your own certificate authority' host=localhost
+# Current Python verifies with this flag.
+machine openssl verify -x509_strict -purpose sslserver -CAfile ca.crt tls.crt
+machine mv tls.crt tls.key /etc/lockservice
 machine lockservice new-key admin > key
 sed -n 2p key | jq '{principals: [.permissions = ["admin *"]]}' > root/etc/lockservice/principals.json
 follow deployment 'Listen on port 443'
 check
-eventually machine curl -fsS --cacert /etc/lockservice/tls.crt --oauth2-bearer "$(head -n 1 key)" https://localhost/v1/counters/second
+eventually machine curl -fsS --cacert ca.crt --oauth2-bearer "$(head -n 1 key)" https://localhost/v1/counters/second
+
+echo '--- The check finds credentials, by their path and by %d'
+machine mv /etc/lockservice/{tls.key,principals.json} /root
+printf '%s\n' '[Service]' LoadCredential={tls.key:/root/tls.key,keys:/root/principals.json} Environment=LockService__KeyFile=%d/keys \
+  > root/etc/systemd/system/lockservice.service.d/credentials.conf
+sed -i '/KeyFile/d; s|/etc/lockservice/tls.key|/run/credentials/lockservice.service/tls.key|' "$settings"
+machine systemctl daemon-reload
+check
+machine systemctl restart lockservice
 
 echo '--- A purge stops the service and keeps the state'
 machine dpkg --purge lockservice
