@@ -21,6 +21,9 @@ import { transact, type Transaction } from "./transactions.js";
  *
  * Methods reject with a `ServiceError` if the service rejects the request or stays unavailable, and with a `TypeError` or `RangeError` for
  * invalid arguments. Every call takes a `signal` in its options, and rejects with its reason when it is aborted.
+ *
+ * Renewals and other background work run in the `AsyncLocalStorage` context in which the package was loaded, so import it at start-up
+ * instead of inside a request.
  */
 export class Client implements AsyncDisposable {
   readonly locks: Locks;
@@ -65,18 +68,24 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Acquires a lock, and renews it in the background until the lease is released. Shorthand for `locks.acquire`.
-   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * Waits for a lock, and renews it in the background until the lease is released. Shorthand for `locks.acquire`.
+   * @throws LockHeld if the lock is not free within `waitMs`. By default the wait has no limit.
    */
   async lock(name: string, options?: LockOptions): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
     return this.locks.acquire(name, options);
   }
 
+  /** Like `lock`, but returns undefined if the lock is not free within `waitMs`, which is 0 by default. Shorthand for `locks.tryAcquire`. */
+  async tryLock(name: string, options?: LockOptions): Promise<LockLease | undefined> {
+    rejectCallback(arguments);
+    return this.locks.tryAcquire(name, options);
+  }
+
   /**
-   * Acquires a lock, runs `callback`, releases the lock, and returns the callback's result. The callback should stop when `lease.signal`
+   * Waits for a lock, runs `callback`, releases the lock, and returns the callback's result. The callback should stop when `lease.signal`
    * is aborted, which happens when the lock is lost or `options.signal` is aborted.
-   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * @throws LockHeld if the lock is not free within `waitMs`. By default the wait has no limit.
    * @throws LeaseLost if the lock was lost before the callback finished. If the callback threw, its error is the `cause`.
    */
   async withLock<T>(name: string, callback: (lease: LockLease) => Promise<T> | T, options?: LockOptions): Promise<T> {
@@ -104,7 +113,11 @@ export class Client implements AsyncDisposable {
    * acquire leases.
    *
    * The lease of a callback or an `await using` block is renewed until that work has ended, and is released then. Other leases are released
-   * at once. This method waits up to 5 s for the work, unless one of those callbacks is the caller.
+   * at once. This method waits up to 5 s for the work, unless one of those callbacks is the caller, and up to 10 s for the
+   * withdrawal of cancelled requests.
+   *
+   * The client cannot recognize a call from inside an `await using` block, which therefore takes the whole 5 s. In a browser it recognizes
+   * no caller, so do not await this method in a handler there.
    */
   async close(): Promise<void> {
     const consumersEnded = this.#consumers.stop();

@@ -48,7 +48,7 @@ export function callAt(time: number, action: () => void): () => void {
 }
 
 /** Waits for `ms`, or rejects with the signal's reason when it is aborted. */
-export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+export function sleep(ms: number, signal?: AbortSignal, { keepsProcessAlive = true } = {}): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
       () => {
@@ -57,6 +57,10 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
       },
       Math.max(0, Math.min(ms, MAX_TIMER_MS)),
     );
+    if (!keepsProcessAlive) {
+      timer.unref?.();
+    }
+
     const unsubscribe = onAbort(signal, (reason) => {
       clearTimeout(timer);
       reject(reason);

@@ -8,7 +8,7 @@ import type { LeaseManager } from "./lease-manager.js";
 import { type Held, Lease, type LeaseOperations } from "./lease.js";
 import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
-import { readJson, type Request, resourcePath, type Response } from "./request.js";
+import { readJson, type Request, resourcePath, type Response, type Withdraw } from "./request.js";
 import type { Requester } from "./requester.js";
 
 /** How long one dequeue request waits. */
@@ -16,7 +16,7 @@ const POLL_MS = 30_000;
 const MAX_MESSAGES_PER_REQUEST = 100;
 const MAX_RETRY_DELAY_MS = 604_800_000;
 
-/** How long a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM. */
+/** How long a stopping consumer retries an ack, a nack or a withdrawal. Kubernetes kills a process 30 s after SIGTERM. */
 const STOPPING_TIMEOUT_MS = 10_000;
 
 /** How long a stopping consumer waits for a handler that it has cancelled. */
@@ -74,18 +74,14 @@ export function readMessages<T>(response: Response): Message<T>[] {
   return readJson<{ messages: Message<T>[] }>(response).messages.map((message) => hideField(message, "leaseId"));
 }
 
-/** Returns messages to the queue that may have been delivered after the caller stopped waiting. @internal */
-export async function returnAbandoned(requester: Requester, queue: string, replay: () => Promise<Response>): Promise<void> {
-  try {
-    const leaseIds = readMessages(await replay()).map((message) => message.leaseId);
-    if (leaseIds.length > 0) {
-      const signal = AbortSignal.timeout(STOPPING_TIMEOUT_MS);
-      const path = resourcePath("queues", queue, "nack");
-      await requester.send({ method: "POST", path, body: { leaseIds, outcome: "released" }, signal, endsLeases: true });
-    }
-  } catch {
-    // The messages are redelivered when their leases expire.
+/** The nack for the messages of a dequeue that no handler will get, or undefined if there are none. @internal */
+export function undoDequeue(queue: string, response: Response): Request | undefined {
+  const leaseIds = readMessages(response).map((message) => message.leaseId);
+  if (leaseIds.length === 0) {
+    return undefined;
   }
+
+  return { method: "POST", path: resourcePath("queues", queue, "nack"), body: { leaseIds, outcome: "released" }, endsLeases: true };
 }
 
 /** Dequeues messages whenever a handler slot is free, and extends their leases in batches. @internal */
@@ -162,7 +158,7 @@ export class Consumer<T> {
   /** Waits for up to `max` messages and starts their handlers. */
   async #receive(max: number, signal: AbortSignal): Promise<void> {
     const request = this.#post("dequeue", { max, leaseMs: this.#leaseMs, owner: this.#owner });
-    const onAbandoned = (replay: () => Promise<Response>) => this.#return(replay);
+    const onAbandoned = (withdraw: Withdraw) => this.#return((timeout) => withdraw((reply) => undoDequeue(this.#queue, reply), timeout));
     // The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
     // estimate leaves too little lease time, so the leases are extended before the handlers start.
     let leasedAt = now();
@@ -182,7 +178,7 @@ export class Consumer<T> {
         leasedAt = sentAt;
         messages = messages.filter((message) => ttls.has(message.leaseId));
       } catch (error) {
-        this.#return(async () => response);
+        this.#return((timeout) => this.#requester.send({ ...undoDequeue(this.#queue, response)!, signal: timeout }));
         return this.#requester.backOff(request.path, error, signal);
       }
     }
@@ -328,8 +324,11 @@ export class Consumer<T> {
     }
   }
 
-  #return(replay: () => Promise<Response>): void {
-    const returned = inBackground(() => returnAbandoned(this.#requester, this.#queue, replay));
+  /** Returns messages to the queue in the background. If that fails, they are redelivered when their leases expire. */
+  #return(send: (timeout: AbortSignal) => Promise<unknown>): void {
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), STOPPING_TIMEOUT_MS);
+    const returned = Promise.allSettled([inBackground(() => send(timeout.signal))]).then(() => clearTimeout(timer));
     const task = this.#leases.track(returned).finally(() => this.#returning.delete(task));
     this.#returning.add(task);
   }

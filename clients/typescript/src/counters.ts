@@ -8,15 +8,12 @@ import type { Requester } from "./requester.js";
 /** A counter's state. The value is a `bigint`, because a `number` cannot represent every 64-bit integer. */
 export type Counter = Omit<Schemas["CounterReply"], "value"> & { value: bigint };
 
-/** A counter's value after and before an increment. */
-export type IncrementResult = Omit<Schemas["IncrementReply"], "value" | "previous"> & { value: bigint; previous: bigint };
-
 export interface IncrementOptions extends CallOptions {
   /** The amount to add, which may be negative. Default: 1. */
   by?: Int64 | undefined;
-  /** If a decrease would end lower, the call fails with the code `counter-out-of-range`. */
+  /** If a decrease would end lower, the call throws `CounterOutOfRange`. */
   min?: Int64;
-  /** If an increase would end higher, the call fails with the code `counter-out-of-range`. */
+  /** If an increase would end higher, the call throws `CounterOutOfRange`. */
   max?: Int64;
   /** The value of a counter that does not exist yet. Default: 0. */
   initial?: Int64;
@@ -40,8 +37,16 @@ export class Counters {
     this.#requester = requester;
   }
 
-  /** Adds 1, or the given amount, and creates the counter if necessary. The increment is applied once, even if it is retried. */
-  async increment(name: string, options: Int64 | IncrementOptions = {}): Promise<IncrementResult> {
+  /**
+   * Adds 1, or the given amount, and returns the new value. It creates the counter if necessary. The increment is applied once, even if it
+   * is retried.
+   * @throws CounterOutOfRange
+   */
+  async increment(name: string, options: Int64 | IncrementOptions = {}): Promise<bigint> {
+    if (arguments.length > 2) {
+      throw new TypeError("increment takes an amount or options, not both. Pass the amount as the option by.");
+    }
+
     const isAmount = typeof options === "number" || typeof options === "bigint";
     const { signal, ...body } = checkExactIntegers<IncrementOptions>(isAmount ? { by: options } : checkFields(options, INCREMENT));
     const reply = await this.#requester.json<Schemas["IncrementReply"]>({
@@ -50,7 +55,7 @@ export class Counters {
       body,
       signal,
     });
-    return { ...reply, value: BigInt(reply.value), previous: BigInt(reply.previous) };
+    return BigInt(reply.value);
   }
 
   /**
@@ -65,8 +70,8 @@ export class Counters {
   }
 
   /**
-   * Returns the counter. With `until`, waits up to `waitMs` for the value to be in that range, and otherwise fails with the code
-   * `counter-out-of-range`.
+   * Returns the counter. With `until`, waits up to `waitMs` for the value to be in that range.
+   * @throws CounterOutOfRange if the value is still outside the range.
    * @throws NotFound
    */
   async get(name: string, until: CounterWait = {}): Promise<Counter> {

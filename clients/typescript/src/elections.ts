@@ -1,9 +1,9 @@
 import { checkCallback, checkCompleted, checkOptions, rejectCallback } from "./arguments.js";
 import { onAbort } from "./clock.js";
-import { LeaseLost, type Schemas } from "./errors.js";
+import { LeaseLost, NotElected, type Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { CAMPAIGN, checkFields } from "./fields.js";
-import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { type LeaseManager, type LeaseOptions, tryLease } from "./lease-manager.js";
 import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
 import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
@@ -29,14 +29,20 @@ export class Elections {
   }
 
   /**
-   * Becomes the leader, and stays the leader until the lease is released or lost. The lease's fencing token is the term, and
+   * Waits to become the leader, and stays the leader until the lease is released or lost. The lease's fencing token is the term, and
    * releasing the lease resigns.
-   * @throws NotElected if another candidate still leads after `waitMs`, which is 0 by default.
+   * @throws NotElected if another candidate still leads after `waitMs`. By default the wait has no limit.
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Leadership> {
     rejectCallback(arguments, "client.runWhileLeader(name, callback, options)");
-    const request = { candidate: this.#owner, ...checkFields(options, CAMPAIGN) };
+    const request = { candidate: this.#owner, ...checkFields(options, CAMPAIGN), waitMs: options.waitMs ?? Infinity };
     return this.#leases.acquire(resourcePath("elections", name, "campaign"), "standing", request);
+  }
+
+  /** Like `campaign`, but returns undefined if another candidate leads after `waitMs`, which is 0 by default. Other errors are thrown. */
+  async tryCampaign(name: string, options: CampaignOptions = {}): Promise<Leadership | undefined> {
+    rejectCallback(arguments);
+    return tryLease(NotElected, options, (withWait) => this.campaign(name, withWait));
   }
 
   /**
@@ -55,7 +61,7 @@ export class Elections {
     const { signal, dispose } = this.#requester.cancellation(options.signal);
     try {
       while (!signal.aborted) {
-        const leadership = await this.campaign(name, { ...options, waitMs: Infinity, signal });
+        const leadership = await this.campaign(name, { ...options, signal });
         const finished = await this.#lead(name, leadership, task, signal);
         if (finished) {
           return finished.result;

@@ -28,6 +28,12 @@ export class NoPermits extends ServiceError<Schemas["NoPermitsProblem"]> {}
 /** Another candidate was the leader for the whole wait. */
 export class NotElected extends ServiceError<Schemas["NotElectedProblem"]> {}
 
+/** An increment would cross a bound, or the counter did not reach the awaited range. `problem.value` is its unchanged value. */
+export class CounterOutOfRange extends ServiceError<Schemas["CounterOutOfRangeProblem"]> {}
+
+/** The messages would exceed the queue's `maxLength`, so none was enqueued. */
+export class QueueFull extends ServiceError<Schemas["QueueFullProblem"]> {}
+
 /** The rate limit is exhausted. `problem.retryAfterMs` says when to try again. */
 export class RateLimited extends ServiceError<Schemas["RateLimitedProblem"]> {}
 
@@ -46,7 +52,10 @@ export class Forbidden extends ServiceError<Schemas["ForbiddenProblem"]> {}
 /** The lease has expired or was revoked, and another client may hold the resource. Stop the work that it protected. */
 export class LeaseLost extends ServiceError {}
 
-/** A write may or may not have been applied: an attempt may have reached the service, but no retry got a definite response. */
+/**
+ * A write may or may not have been applied: an attempt may have reached the service, but no retry got a definite response. Browsers do not
+ * reveal why a connection failed, so there this is also the error of a write that could not connect.
+ */
 export class OutcomeUnknown extends ServiceError {}
 
 /** The service was unreachable or unavailable until the retries ended. The request changed nothing. */

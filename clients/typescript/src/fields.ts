@@ -59,7 +59,7 @@ export const ASSIGNMENT: Omit<Fields<"AssignmentRequest", "signal">, "leaseId"> 
   waitMs: "number",
   ...CALL,
 };
-export const ONCE: Record<string, FieldType> = { ttlMs: "integer", leaseMs: "integer", waitMs: "number", ...CALL };
+export const ONCE: Record<string, FieldType> = { ttlMs: "integer", valueTtlMs: "integer", waitMs: "number", ...CALL };
 export const INCREMENT: Fields<"IncrementRequest", "signal"> = {
   by: "int64",
   min: "int64",

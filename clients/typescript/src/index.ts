@@ -2,7 +2,7 @@ export type { Int64 } from "./arguments.js";
 export { Client } from "./client.js";
 export type { ConfigValue } from "./config.js";
 export { type ConsumeOptions, type Handler, type Message, RejectMessage, ReleaseMessage } from "./consumer.js";
-export type { Counter, IncrementOptions, IncrementResult } from "./counters.js";
+export type { Counter, IncrementOptions } from "./counters.js";
 export type { CampaignOptions, Leadership, LeaderTask } from "./elections.js";
 export * from "./errors.js";
 export type { ServiceEvent } from "./events.js";

@@ -1,10 +1,10 @@
-import { checkCompleted, checkDuration, checkSignal } from "./arguments.js";
+import { checkCompleted, checkDuration, checkOptions, checkSignal } from "./arguments.js";
 import { now, onAbort } from "./clock.js";
 import { LeaseLost, OutcomeUnknown, type Schemas } from "./errors.js";
 import { type Grant, Lease, type LeaseOperations } from "./lease.js";
 import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
-import { readJson, type Request, type Response, type WaitKind } from "./request.js";
+import { readJson, type Request, type Response, type WaitKind, type Withdraw } from "./request.js";
 import type { Requester } from "./requester.js";
 import { RevocationListener } from "./revocation-listener.js";
 import { resourceOf } from "./routing.js";
@@ -12,12 +12,22 @@ import { RunningWork } from "./work.js";
 
 const MAX_LEASES_PER_REQUEST = 1000;
 const DEFAULT_TTL_MS = 30_000;
+const WAIT_WARNING_MS = 10_000;
+const WAIT_WARNING_INTERVAL_MS = 60_000;
 
 /** The options common to all calls that grant a lease. */
 export interface LeaseOptions {
-  /** How long to wait for the resource. Default: 0. With `Infinity`, the call waits and retries through outages until `signal` is aborted. */
+  /**
+   * How long to wait for the resource. The default is no limit, and 0 in the try forms. A wait continues through outages. A lock or
+   * semaphore that is still waiting after 10 s logs a warning, unless this option is set. It may be `Infinity`.
+   */
   waitMs?: number;
-  /** How long before its expiry the lease counts as lost, so that the work has time to stop. Default: a fifth of `ttlMs`. */
+  /**
+   * How long before its expiry the lease counts as lost, so that the work has time to stop. Default: a fifth of `ttlMs`.
+   *
+   * The lease's clock misses each suspension of the machine of up to 1.5 s, or 2.5 s in Deno and while the process has no file left. On a
+   * machine that can be suspended, keep the margin above that.
+   */
   marginMs?: number;
   /**
    * Cancels the wait. A lease that is granted at the same moment is released. In `withLock`, it also aborts `lease.signal` while the
@@ -40,8 +50,9 @@ export class LeaseManager implements LeaseOperations {
   readonly #renewer: Renewer;
   /** The path of the request that acquired each lease. */
   readonly #routes = new WeakMap<Lease, string>();
-  /** The acquisitions and releases in flight, which `close` waits for. */
+  /** The acquisitions, withdrawals and releases in flight, which `close` waits for. */
   readonly #pending = new Set<Promise<unknown>>();
+  #waitLoggedAt = -Infinity;
 
   constructor(requester: Requester) {
     this.#requester = requester;
@@ -60,6 +71,21 @@ export class LeaseManager implements LeaseOperations {
     }
 
     return lease;
+  }
+
+  /** Like `acquire`, but the default wait is unlimited. The caller may not expect that, so a long one is logged with `subject`. */
+  async acquireOrWait<G extends WaitedGrant>(path: string, subject: string, options: AcquireOptions): Promise<Lease<G>> {
+    if (typeof options.waitMs === "number") {
+      return this.acquire(path, "competing", options);
+    }
+
+    const timer = setTimeout(() => this.#logLongWait(subject), WAIT_WARNING_MS);
+    timer.unref?.();
+    try {
+      return await this.acquire(path, "competing", { ...options, waitMs: Infinity });
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   /** Like `acquire`, for a request that the service may satisfy without granting a lease. */
@@ -204,7 +230,7 @@ export class LeaseManager implements LeaseOperations {
   async #request<G extends WaitedGrant>(path: string, waitKind: WaitKind, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
     const { waitMs, marginMs, signal, ...body } = options;
     const waitEnd = now() + checkDuration("waitMs", waitMs ?? 0);
-    const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, path));
+    const onAbandoned = (withdraw: Withdraw) => void this.track(withdraw((response) => undoGrant(response, path)));
     for (let remainingMs = waitMs; ; remainingMs = waitMs && Math.max(0, waitEnd - now())) {
       try {
         const response = await this.#requester.send({
@@ -247,15 +273,10 @@ export class LeaseManager implements LeaseOperations {
     }
   }
 
-  /** Releases a lease that may have been granted after the caller stopped waiting. */
-  async #releaseAbandoned(replay: () => Promise<Response>, route: string): Promise<void> {
-    try {
-      const { leaseId, ttlMs } = readJson<Partial<Grant>>(await replay());
-      if (leaseId && ttlMs) {
-        await this.#release(leaseId, ttlMs, route);
-      }
-    } catch {
-      // Nothing was granted, or the service is unavailable and the lease will expire.
+  #logLongWait(subject: string): void {
+    if (now() - this.#waitLoggedAt >= WAIT_WARNING_INTERVAL_MS) {
+      this.#waitLoggedAt = now();
+      this.#requester.warn(`still waiting for ${subject} after ${WAIT_WARNING_MS / 1000} s. Pass waitMs to set a limit.`);
     }
   }
 
@@ -265,14 +286,8 @@ export class LeaseManager implements LeaseOperations {
     }
 
     try {
-      const response = await this.#requester.send({
-        method: "POST",
-        path: "/v1/leases/release",
-        route,
-        body: { leaseIds: [leaseId] },
-        signal: AbortSignal.timeout(Math.ceil(remainingMs)),
-        endsLeases: true,
-      });
+      const signal = AbortSignal.timeout(Math.ceil(remainingMs));
+      const response = await this.#requester.send({ ...releaseRequest(leaseId, route), signal });
       // If the release was retried, "lost" may only mean that the first attempt already released the lease.
       return response.mayBeDuplicate || !readJson<Schemas["ReleaseLeasesReply"]>(response).lost.includes(leaseId);
     } catch {
@@ -280,6 +295,32 @@ export class LeaseManager implements LeaseOperations {
       return true;
     }
   }
+}
+
+/** Calls `acquire` with a default wait of 0. Returns undefined if it fails with the error `Taken`. */
+export async function tryLease<O extends LeaseOptions, L>(
+  Taken: new (problem: never) => Error,
+  options: O,
+  acquire: (options: O) => Promise<L>,
+): Promise<L | undefined> {
+  try {
+    return await acquire({ ...checkOptions(options), waitMs: options.waitMs ?? 0 });
+  } catch (error) {
+    if (error instanceof Taken) {
+      return undefined;
+    }
+
+    throw error;
+  }
+}
+
+function undoGrant(response: Response, route: string): Request | undefined {
+  const { leaseId } = readJson<Partial<Grant>>(response);
+  return leaseId ? releaseRequest(leaseId, route) : undefined;
+}
+
+function releaseRequest(leaseId: string, route: string | undefined): Request {
+  return { method: "POST", path: "/v1/leases/release", route, body: { leaseIds: [leaseId] }, endsLeases: true };
 }
 
 function renewRequest(leaseIds: string[]): Request {

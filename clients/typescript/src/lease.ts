@@ -147,7 +147,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
 
   /**
    * Releases the lease at the end of an `await using` block. Throws `LeaseLost` if the lease was lost before the block ended, unless
-   * `check()` has already reported the loss.
+   * `check()` has already reported the loss. If the block also throws, JavaScript wraps both errors in a `SuppressedError`.
    */
   get [Symbol.asyncDispose](): () => Promise<void> {
     // `await using` reads this property at the start of the block. That is the only sign that a block owns the lease.

@@ -1,8 +1,8 @@
 import { checkExactIntegers, rejectCallback } from "./arguments.js";
-import type { Schemas } from "./errors.js";
+import { LockHeld, type Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { checkFields, LOCK } from "./fields.js";
-import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { type LeaseManager, type LeaseOptions, tryLease } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
 import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
@@ -25,12 +25,19 @@ export class Locks {
   }
 
   /**
-   * Acquires a lock, and renews it in the background until the lease is released.
-   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * Waits for a lock, and renews it in the background until the lease is released.
+   * @throws LockHeld if the lock is not free within `waitMs`. By default the wait has no limit.
    */
   async acquire(name: string, options: LockOptions = {}): Promise<LockLease> {
     rejectCallback(arguments, "client.withLock(name, callback, options)");
-    return this.#leases.acquire(resourcePath("locks", name, "acquire"), "competing", { owner: this.#owner, ...checkFields(options, LOCK) });
+    const request = { owner: this.#owner, ...checkFields(options, LOCK) };
+    return this.#leases.acquireOrWait(resourcePath("locks", name, "acquire"), `lock "${name}"`, request);
+  }
+
+  /** Like `acquire`, but returns undefined if the lock is not free within `waitMs`, which is 0 by default. Other errors are thrown. */
+  async tryAcquire(name: string, options: LockOptions = {}): Promise<LockLease | undefined> {
+    rejectCallback(arguments);
+    return tryLease(LockHeld, options, (withWait) => this.acquire(name, withWait));
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
-import net, { BlockList, isIP, type Socket } from "node:net";
+import { BlockList, isIP, type Socket } from "node:net";
 import { devNull } from "node:os";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
@@ -9,9 +9,6 @@ import { getProxyForUrl } from "proxy-from-env";
 import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
 import { onAbort } from "./clock.js";
 import { isOutOfFiles } from "./problems.js";
-
-// The types are those of Node.js 18, which lack this function.
-const { getDefaultAutoSelectFamilyAttemptTimeout } = net as typeof net & { getDefaultAutoSelectFamilyAttemptTimeout(): number };
 
 /** Allows for one lost SYN, which is resent after a second. */
 const CONNECT_TIMEOUT_MS = 1_500;
@@ -48,9 +45,9 @@ export function createNodeTransport(): Transport {
 
 /** An agent opens a connection for every concurrent request, so waiting calls never delay a renewal or a release. */
 function createAgent(url: URL): http.Agent {
-  // Whatever the process's default, Node.js must move on to the next address before `limitConnect` ends the whole attempt.
-  const autoSelectFamilyAttemptTimeout = Math.min(getDefaultAutoSelectFamilyAttemptTimeout(), CONNECT_TIMEOUT_MS - 100);
-  const options = { keepAlive: true, autoSelectFamilyAttemptTimeout };
+  // Node.js abandons a connect when it moves on to the next address, by default too soon for a distant host. But it must move on before
+  // `limitConnect` ends the whole attempt.
+  const options = { keepAlive: true, autoSelectFamilyAttemptTimeout: CONNECT_TIMEOUT_MS - 100 };
   const proxy = isLoopback(url.hostname) ? "" : getProxyForUrl(url.origin);
   if (url.protocol === "https:") {
     return proxy ? new HttpsProxyAgent(proxy, options) : new https.Agent(options);

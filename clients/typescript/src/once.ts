@@ -7,9 +7,9 @@ import type { Requester } from "./requester.js";
 
 export interface OnceOptions {
   /** How long the computed value is cached. Default: 60,000. */
+  valueTtlMs?: number;
+  /** The lease's TTL: how long until another client takes over the computation if this process dies. Default: 30,000. */
   ttlMs?: number;
-  /** How long until another client takes over the computation if this process dies. Default: 30,000. */
-  leaseMs?: number;
   /** How long to wait for another client that is computing the value. Default: 10,000. */
   waitMs?: number;
   /** Cancels the wait. If it is aborted while `compute` runs, the call waits for `compute`, discards the value and rejects. */
@@ -38,9 +38,9 @@ export class Once {
    */
   async get<T>(name: string, compute: (lease: Lease) => Promise<T> | T, options: OnceOptions = {}): Promise<T> {
     checkCallback("compute", compute);
-    const { ttlMs, leaseMs, waitMs = 10_000, signal } = checkFields(options, ONCE);
+    const { ttlMs, valueTtlMs, waitMs = 10_000, signal } = checkFields(options, ONCE);
     const path = resourcePath("once", name);
-    const request = { ttlMs: leaseMs, waitMs, owner: this.#owner, signal };
+    const request = { ttlMs, waitMs, owner: this.#owner, signal };
     const { reply, lease } = await this.#leases.request<WaitedGrant & { value: T }>(path, "competing", request);
     if (!lease) {
       return reply.value;
@@ -52,7 +52,7 @@ export class Once {
       // accept that value, so check both conditions before storing it.
       lease.check();
       signal?.throwIfAborted();
-      await this.#leases.releaseWith(lease, { method: "PUT", path, body: { value, ttlMs } });
+      await this.#leases.releaseWith(lease, { method: "PUT", path, body: { value, ttlMs: valueTtlMs } });
       return value;
     };
     return this.#leases.run(lease, computeAndStore, signal);

@@ -18,7 +18,7 @@ export interface ClientOptions extends CredentialOptions {
   retryTimeoutMs?: number;
   /** The name that others see as the holder of a lock, as a candidate or as a group member. Default: `host:pid`. */
   owner?: string | undefined;
-  /** Receives warnings about outages, failed handlers and lost leases. Default: `console`. */
+  /** Receives warnings about outages, long waits, failed handlers and lost leases. Default: `console`. */
   logger?: Logger;
   /** Replaces the HTTP transport, for example in tests. Proxy support is then up to this function. */
   fetch?: typeof fetch;

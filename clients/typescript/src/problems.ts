@@ -1,5 +1,6 @@
 import type { CompleteResponse } from "./attempt.js";
 import {
+  CounterOutOfRange,
   Forbidden,
   LeaseLost,
   LockHeld,
@@ -8,6 +9,7 @@ import {
   NotFound,
   OutcomeUnknown,
   PreconditionFailed,
+  QueueFull,
   RateLimited,
   type Schemas,
   ServiceError,
@@ -20,6 +22,8 @@ const ERRORS_BY_CODE: Record<string, new (problem: any) => ServiceError> = {
   "lock-held": LockHeld,
   "no-permits": NoPermits,
   "not-elected": NotElected,
+  "counter-out-of-range": CounterOutOfRange,
+  "queue-full": QueueFull,
   "rate-limited": RateLimited,
   "not-found": NotFound,
   "message-not-found": NotFound,

@@ -1,5 +1,5 @@
 import { checkOptions } from "./arguments.js";
-import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, returnAbandoned } from "./consumer.js";
+import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, undoDequeue } from "./consumer.js";
 import type { Schemas } from "./errors.js";
 import { CALL, checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
@@ -40,7 +40,12 @@ export class Queues {
     this.#owner = owner;
   }
 
-  /** Enqueues `body` as JSON. The message is enqueued once, even if the request is retried. */
+  /**
+   * Enqueues `body` as JSON. The message is enqueued once, even if the request is retried.
+   * @throws QueueFull
+   * @throws TypeError if `body` would lose content as JSON: a `Map`, `Set`, `Error`, typed array, `NaN` or invalid date, `undefined` in an
+   * array, or an instance of a class that has no public fields or has getters for `#private` ones.
+   */
   async enqueue(name: string, body: unknown, options: EnqueueOptions = {}): Promise<EnqueueResult> {
     if (body === undefined) {
       throw new TypeError("body must not be undefined. Use null for a message without content.");
@@ -50,7 +55,7 @@ export class Queues {
     return (await this.enqueueAll(name, [{ ...message, body }], { traceparent, signal }))[0]!;
   }
 
-  /** Enqueues up to 100 messages, all or none, and returns a result for each. */
+  /** Enqueues up to 100 messages, all or none, and returns a result for each. @throws QueueFull */
   async enqueueAll(name: string, messages: Schemas["NewMessage"][], options: TraceOptions = {}): Promise<EnqueueResult[]> {
     messages.forEach((message) => checkFields(message, MESSAGE));
     const { traceparent = "", signal } = checkFields(options, { traceparent: "string", ...CALL });
@@ -90,7 +95,7 @@ export class Queues {
       waitKind: "competing",
       signal,
       requestsLease: true,
-      onAbandoned: (replay) => void this.#leases.track(returnAbandoned(this.#requester, name, replay)),
+      onAbandoned: (withdraw) => void this.#leases.track(withdraw((reply) => undoDequeue(name, reply))),
     });
     return readMessages<T>(response);
   }

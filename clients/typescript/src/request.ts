@@ -3,6 +3,9 @@ import type { Schemas } from "./errors.js";
 import { parseJson } from "./json.js";
 import { clientProblem, toError } from "./problems.js";
 
+/** The service keeps an idempotency key for two minutes. The other ten seconds are for the retry to reach it. */
+export const KEY_LIFETIME_MS = 110_000;
+
 /**
  * Selects the rules of "Waits" in clients/README.md that apply to a call.
  * - `standing`: a consumer, a candidate or a poll for a change. It is sent at once.
@@ -47,12 +50,20 @@ export interface Request {
   retryUntil?: number;
   /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */
   retryForever?: boolean;
-  /**
-   * Called if the caller cancels a request that may have been applied. `replay` resends the request with the same idempotency
-   * key and without waiting, so its response reveals what was granted.
-   */
-  onAbandoned?: (replay: () => Promise<Response>) => void;
+  /** Whether the attempts and the pauses between them keep the process from exiting. Default: true. */
+  keepsProcessAlive?: boolean;
+  /** Called if the caller cancels a request that may have been applied. */
+  onAbandoned?: (withdraw: Withdraw) => void;
 }
+
+/**
+ * Replays a cancelled request with the same idempotency key and without waiting, so that its response reveals what was granted. Then
+ * sends the request that `undo` returns for that response. Never rejects.
+ */
+export type Withdraw = (undo: Undo, signal?: AbortSignal) => Promise<void>;
+
+/** Returns the request that gives back what a response has granted, or undefined if it has granted nothing. */
+export type Undo = (response: Response) => Request | undefined;
 
 export interface Response {
   /** When the successful attempt was sent, on the clock of `now()`. Leases are counted from this time. */

@@ -22,10 +22,11 @@ import {
   systemError,
   toError,
 } from "./problems.js";
-import { queryString, readJson, type Request, type Response, signalAndQuery } from "./request.js";
+import { KEY_LIFETIME_MS, queryString, readJson, type Request, type Response, signalAndQuery, type Undo } from "./request.js";
 import { Instances, resourceOf } from "./routing.js";
 import { loadTransport } from "./transport.js";
 import { Waits } from "./waits.js";
+import { Withdrawals } from "./withdrawals.js";
 
 const FIRST_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
@@ -38,12 +39,6 @@ const MAX_WAIT_MS = 600_000;
 
 /** When the attempts of a longer wait are resent. The idempotency key preserves the queue position. */
 const RESEND_INTERVAL_MS = 540_000;
-
-/** The service keeps an idempotency key for two minutes. The other ten seconds are for the retry to reach it. */
-const KEY_LIFETIME_MS = 110_000;
-
-/** Bounds the cleanup after a cancelled request, so that a process can exit during an outage. It outlasts one silent instance. */
-const REPLAY_TIMEOUT_MS = MAX_SILENCE_MS + 2_000;
 
 const PROBE_TIMEOUT_MS = 4_000;
 const OUTAGE_LOG_INTERVAL_MS = 10_000;
@@ -69,7 +64,7 @@ export class Requester {
   // Each kind of call has its own limit, so that a burst of one kind does not delay the others.
   readonly #calls = new CallLimit();
   readonly #holderCalls = new CallLimit();
-  readonly #replays = new CallLimit();
+  readonly #withdrawals = new Withdrawals(this.#closed.signal);
   readonly #waits = new Waits();
   readonly #probes = new Probes(this.#closed.signal, (baseUrl) => this.#probe(baseUrl));
   #transport: Promise<Transport> | undefined;
@@ -124,7 +119,7 @@ export class Requester {
   async sendRenewal(request: Request, resendAt: number): Promise<Response> {
     const baseUrl = this.#instances.select(request.path);
     const done = this.#instances.expectResponse(baseUrl, resendAt);
-    const response = await this.#attempt(baseUrl, encode(request, 0), 0, MAX_SILENCE_MS).finally(done);
+    const response = await this.#attempt(baseUrl, encode(request, 0), 0, MAX_SILENCE_MS, request).finally(done);
     if (response.problem) {
       throw toError(response.problem);
     }
@@ -242,9 +237,14 @@ export class Requester {
     }
   }
 
-  #replay(path: string, encoded: Encoded): Promise<Response> {
-    const signal = AbortSignal.timeout(REPLAY_TIMEOUT_MS);
-    return this.#replays.run(signal, (turn) => this.#retry({ path, signal }, withShorterWait(encoded, 0), 0, turn));
+  #withdraw(path: string, encoded: Encoded, undo: Undo, parent: AbortSignal | undefined): Promise<void> {
+    return this.#withdrawals.run(parent, async (signal) => {
+      const background = { signal, keepsProcessAlive: false };
+      const release = undo(await this.#retry({ path, ...background }, withShorterWait(encoded, 0), 0));
+      if (release) {
+        await this.#retry({ ...release, ...background }, encode(release, 0), 0);
+      }
+    });
   }
 
   /**
@@ -271,7 +271,7 @@ export class Requester {
         const remainingWaitMs = Math.max(0, waitEnd - now());
         const timeoutMs = Math.min(MAX_SILENCE_MS, remainingWaitMs + Math.max(MIN_ATTEMPT_MS, Math.max(waitEnd, retryEnd) - now()));
         const next = attempts > 1 && waitMs > 0 ? withShorterWait(encoded, remainingWaitMs) : encoded;
-        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, signal);
+        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, request);
         const { problem } = result;
         if (!result.isResendDue && !signal?.aborted) {
           turn?.record(problem);
@@ -324,7 +324,7 @@ export class Requester {
           this.#logOutage(request.path, problem);
         }
 
-        await sleep(Math.min(delayMs, deadline - now()), signal);
+        await sleep(Math.min(delayMs, deadline - now()), signal, request);
         if (now() > keyExpiresAt) {
           // The pause lasted longer than planned, for example because the process was suspended.
           throw failure();
@@ -332,7 +332,7 @@ export class Requester {
       }
     } catch (error) {
       if (ambiguous && signal?.aborted) {
-        inBackground(() => request.onAbandoned?.(() => this.#replay(request.path, encoded)));
+        inBackground(() => request.onAbandoned?.((undo, parent) => this.#withdraw(request.path, encoded, undo, parent)));
       }
 
       throw error;
@@ -340,10 +340,11 @@ export class Requester {
   }
 
   /** Reports a failure as a result with a `problem`, and a missing response as status 0. */
-  async #attempt(baseUrl: string, request: Encoded, waitMs: number, timeoutMs: number, signal?: AbortSignal): Promise<AttemptResult> {
+  async #attempt(baseUrl: string, request: Encoded, waitMs: number, timeoutMs: number, call: Request): Promise<AttemptResult> {
+    const { signal } = call;
     const transport = await this.#loadTransport();
     signal?.throwIfAborted();
-    const attempt = new Attempt(timeoutMs, signal);
+    const attempt = new Attempt(timeoutMs, signal, call);
     const resendTimer = waitMs > MAX_WAIT_MS ? setTimeout(() => attempt.end(), RESEND_INTERVAL_MS) : undefined;
     const sentAt = now();
     try {

@@ -1,8 +1,8 @@
 import { rejectCallback } from "./arguments.js";
-import type { Schemas } from "./errors.js";
+import { NoPermits, type Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
 import { checkFields, PERMITS, SEMAPHORE } from "./fields.js";
-import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { type LeaseManager, type LeaseOptions, tryLease } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
 import { type AuditOptions, type CallOptions, resourcePath, signalAndQuery } from "./request.js";
@@ -24,15 +24,19 @@ export class Semaphores {
   }
 
   /**
-   * Acquires `permits` permits, 1 by default, and renews them until the lease is released.
-   * @throws NoPermits if too few are free within `waitMs`.
+   * Waits for `permits` permits, 1 by default, and renews them until the lease is released.
+   * @throws NoPermits if too few are free within `waitMs`. By default the wait has no limit.
    */
   async acquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]>> {
     rejectCallback(arguments);
-    return this.#leases.acquire(resourcePath("semaphores", name, "acquire"), "competing", {
-      owner: this.#owner,
-      ...checkFields(options, PERMITS),
-    });
+    const request = { owner: this.#owner, ...checkFields(options, PERMITS) };
+    return this.#leases.acquireOrWait(resourcePath("semaphores", name, "acquire"), `semaphore "${name}"`, request);
+  }
+
+  /** Like `acquire`, but returns undefined if too few permits are free within `waitMs`, which is 0 by default. Other errors are thrown. */
+  async tryAcquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]> | undefined> {
+    rejectCallback(arguments);
+    return tryLease(NoPermits, options, (withWait) => this.acquire(name, withWait));
   }
 
   /** Creates a permanent semaphore, or changes its `limit`. */

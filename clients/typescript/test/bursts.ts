@@ -14,7 +14,7 @@ export function testBursts({ url }: Service): void {
       setInterval(() => fs.readFileSync("/dev/null"), 10).unref();
       await client.withLock("burst", async ({ signal }) => {
         await burst((n) => client.queues.enqueue("burst", n));
-        const leases = await burst((n) => client.lock("burst/" + n, { ttlMs: 600_000, signal }));
+        const leases = await burst((n) => client.tryLock("burst/" + n, { ttlMs: 600_000, signal }));
         await burst((n) => leases[n].release());
       });
       console.log((await client.queues.get("burst")).ready);`);
@@ -61,7 +61,7 @@ export function testBursts({ url }: Service): void {
     const lease = await client.lock("n");
     const calls = Promise.allSettled(Array.from({ length: 70 }, () => client.counters.increment("n")));
     const cancellation = new AbortController();
-    const cancelled = assert.rejects(client.lock("m", { signal: cancellation.signal }), { name: "AbortError" });
+    const cancelled = assert.rejects(client.tryLock("m", { signal: cancellation.signal }), { name: "AbortError" });
     await lease.release();
     cancellation.abort();
     await cancelled;

@@ -3,7 +3,18 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Client, LeaseLost, NotFound, OutcomeUnknown, RateLimited, ServiceError, Unauthorized, Unavailable } from "lockservice";
+import {
+  Client,
+  CounterOutOfRange,
+  LeaseLost,
+  NotFound,
+  OutcomeUnknown,
+  QueueFull,
+  RateLimited,
+  ServiceError,
+  Unauthorized,
+  Unavailable,
+} from "lockservice";
 import { counted, granted, networkError, problem, script } from "./fakes.js";
 import { eventually, SHORT_TTL_MS } from "./service.js";
 
@@ -16,8 +27,7 @@ export function testCalls(): void {
       problem(504, "outcome-unknown"),
       counted,
     );
-    const reply = await new Client({ fetch }).counters.increment("n");
-    assert.equal(reply.value, 1n);
+    assert.equal(await new Client({ fetch }).counters.increment("n"), 1n);
     const keys = requests.map((request) => request.headers.get("Idempotency-Key"));
     assert.equal(keys.length, 5);
     assert.equal(new Set(keys).size, 1);
@@ -113,13 +123,15 @@ export function testCalls(): void {
     assert((await rejected(401, "unauthenticated")) instanceof Unauthorized);
     assert((await rejected(404, "not-found")) instanceof NotFound);
     assert((await rejected(429, "rate-limited")) instanceof RateLimited);
+    assert((await rejected(409, "counter-out-of-range")) instanceof CounterOutOfRange);
+    assert((await rejected(409, "queue-full")) instanceof QueueFull);
     const unknown = await rejected(400, "invalid-request");
     assert(unknown instanceof ServiceError && unknown.code === "invalid-request");
   });
 
   test("acquire gives up if every grant has expired on arrival", async () => {
     const { fetch } = script(() => Response.json({ leaseId: "l", fencingToken: 1, ttlMs: 0, waitedMs: 0 }));
-    await assert.rejects(new Client({ fetch, retryTimeoutMs: 50 }).lock("n"), Unavailable);
+    await assert.rejects(new Client({ fetch, retryTimeoutMs: 50 }).tryLock("n"), Unavailable);
   });
 
   test("the API key comes from the option, or LOCKSERVICE_KEY, or the first line of LOCKSERVICE_KEY_FILE", async (context) => {

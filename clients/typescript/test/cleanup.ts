@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, OutcomeUnknown } from "lockservice";
 import { granted } from "./fakes.js";
-import { eventually, Proxy, type Service } from "./service.js";
+import { eventually, Proxy, runProgram, type Service } from "./service.js";
 
 export function testCleanup({ url }: Service): void {
   test("cancellation as the grant arrives releases the lock", async (context) => {
@@ -18,7 +18,25 @@ export function testCleanup({ url }: Service): void {
     proxy.responsesToDrop = 0;
     await assert.rejects(acquiring, { name: "AbortError" });
     await proxied.close();
-    await client.lock("cancelled-grant");
+    assert(await client.tryLock("cancelled-grant"));
+  });
+
+  test("a process that does not close its client begins its withdrawals, but exits during an outage", async () => {
+    const output = await runProgram(`
+      import { once } from "node:events";
+      import { createServer } from "node:http";
+      const shutdown = new AbortController();
+      const keys = new Set();
+      const frozen = createServer(({ headers, url }) => {
+        if (headers.prefer.endsWith("wait=0")) console.log(url);
+        if (keys.add(headers["idempotency-key"]).size === 2) shutdown.abort();
+      });
+      await once(frozen.on("connection", (socket) => socket.unref()).listen(0, "127.0.0.1"), "listening");
+      const client = new Client({ url: "http://127.0.0.1:" + frozen.unref().address().port, retryTimeoutMs: Infinity });
+      const { signal } = shutdown;
+      await Promise.allSettled([client.lock("n", { signal }), client.queues.consume("n", () => {}, { signal })]);`);
+    assert.match(output, /^\/v1\/locks\/n\/acquire$/m);
+    assert.match(output, /^\/v1\/queues\/n\/dequeue$/m);
   });
 
   test("a stopping consumer gives up its ack during an outage", async (context) => {

@@ -79,11 +79,19 @@ export function testConnects(): void {
     assert.equal(await readCounter(await liveHost(context), ["127.0.0.1"], { afterLookup }), "1n\n");
   });
 
-  for (const defaultMs of [250, 5_000]) {
-    test(`a dead first address costs no attempt if the process gives each address ${defaultMs} ms`, onLinux, async (context) => {
-      const port = await deadHost(context, "127.0.0.2", await liveHost(context));
-      const setUp = `net.setDefaultAutoSelectFamilyAttemptTimeout(${defaultMs});`;
-      assert.equal(await readCounter(port, ["127.0.0.2", "127.0.0.1"], { setUp }), "1n\n");
-    });
-  }
+  test("an address gets 1.4 s before Node.js tries the next one", async (context) => {
+    const setUp = `
+      const { connect } = net.Socket.prototype;
+      net.Socket.prototype.connect = function (options) {
+        console.log(options[0].autoSelectFamilyAttemptTimeout);
+        return connect.call(this, options);
+      };`;
+    assert.equal(await readCounter(await liveHost(context), ["127.0.0.1"], { setUp }), "1400\n1n\n");
+  });
+
+  test("a dead first address costs no attempt, whatever time the process gives each address", onLinux, async (context) => {
+    const port = await deadHost(context, "127.0.0.2", await liveHost(context));
+    const setUp = "net.setDefaultAutoSelectFamilyAttemptTimeout(5_000);";
+    assert.equal(await readCounter(port, ["127.0.0.2", "127.0.0.1"], { setUp }), "1n\n");
+  });
 }

@@ -47,7 +47,7 @@ export function testCredentials(): void {
     }
 
     writeFileSync(clientCertFile, fresh);
-    assert.equal((await client.counters.increment("n")).value, 1n);
+    assert.equal(await client.counters.increment("n"), 1n);
   });
 }
 

@@ -12,29 +12,30 @@ const signals = new Map<string, AbortSignal>();
 const finishers = new Map<string, () => Promise<unknown>>();
 const spawned = new Map<string, Promise<{ error?: string }[]>>();
 
+/** The options argument of a call. It has only the fields that the step names, and is left out if there are none. */
+function named(step: Step, ...fields: string[]): [] | [Step] {
+  const entries = fields.filter((field) => step[field] !== undefined).map((field) => [field, step[field]]);
+  return entries.length === 0 ? [] : [Object.fromEntries(entries)];
+}
+
 async function play(step: Step, signal?: AbortSignal): Promise<object | undefined> {
-  const { name, key, ttlMs = 30_000, waitMs = 0 } = step;
-  const options = { ttlMs, waitMs: step.waitForever ? Infinity : waitMs, signal };
+  const { name, key } = step;
+  const waitMs = step.waitForever ? Infinity : step.waitMs;
+  const leaseOptions = named({ ...step, waitMs, signal }, "ttlMs", "waitMs", "mode", "permits", "signal");
   switch (step.do) {
     case "open":
-      client = new Client({
-        url: step.urls,
-        key,
-        keyFile: step.keyFile,
-        owner: step.owner,
-        retryTimeoutMs: step.retryTimeoutMs,
-      });
+      client = new Client(...named({ ...step, url: step.urls }, "url", "key", "keyFile", "owner", "retryTimeoutMs"));
       return;
     case "close":
       return void (await client.close());
     case "lock":
-      return hold(step, await client.lock(name, { ...options, mode: step.mode }));
+      return hold(step, await client[step.try ? "tryLock" : "lock"](name, ...leaseOptions));
     case "semaphore":
-      return hold(step, await client.semaphores.acquire(name, { ...options, permits: step.permits }));
+      return hold(step, await client.semaphores[step.try ? "tryAcquire" : "acquire"](name, ...leaseOptions));
     case "campaign":
-      return hold(step, await client.elections.campaign(name, options));
+      return hold(step, await client.elections[step.try ? "tryCampaign" : "campaign"](name, ...leaseOptions));
     case "start":
-      return void (await start(step.under, name, ttlMs));
+      return void (await start(step.under, name, leaseOptions));
     case "finish":
       return void (await finishers.get(name)!());
     case "lease": {
@@ -51,19 +52,19 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
     case "transact":
       return client.transaction({ then: [{ release: { leaseId: leases.get(name)!.leaseId } }] });
     case "increment":
-      return client.counters.increment(name, { by: step.by });
+      return { value: await client.counters.increment(name, ...named(step, "by")) };
     case "counter":
-      return client.counters.get(name, { atLeast: step.atLeast, waitMs: step.waitMs });
+      return client.counters.get(name, ...named(step, "atLeast", "waitMs"));
     case "put":
-      return client.config.put(key, step.value, step.etag ? { ifMatch: step.etag } : {});
+      return client.config.put(key, step.value, ...named({ ifMatch: step.etag }, "ifMatch"));
     case "get":
       return client.config.get(key);
-    case "enqueue": {
-      const { groupId, deduplicationKey, traceparent } = step;
-      return client.queues.enqueue(name, step.body, { groupId, deduplicationKey, traceparent });
-    }
+    case "enqueue":
+      return client.queues.enqueue(name, step.body, ...named(step, "groupId", "deduplicationKey", "traceparent"));
+    case "enqueueAll":
+      return { duplicates: (await client.queues.enqueueAll(name, step.messages)).map(({ duplicate }) => duplicate) };
     case "dequeue":
-      return { count: (await client.queues.dequeue(name, { waitMs })).length };
+      return { count: (await client.queues.dequeue(name, ...named(step, "waitMs"))).length };
     case "ack": {
       const [message] = await client.queues.dequeue(name);
       return void (await client.queues.ack(name, [message!.leaseId]));
@@ -73,7 +74,7 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
     case "consume":
       return void (await consume(step));
     case "once":
-      return { value: await client.once.get(name, () => sleep(step.busyMs ?? 0, 1), { waitMs: step.waitMs }) };
+      return { value: await client.once.get(name, () => sleep(step.busyMs ?? 0, 1), ...named(step, "waitMs", "ttlMs", "valueTtlMs")) };
     case "spawn": {
       const copies = Array.from({ length: step.count }, (_, n) => respond({ ...step.step, name: step.step.name.replace("{i}", n) }));
       return void spawned.set(step.id, Promise.all(copies));
@@ -87,7 +88,7 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
       return { outcomes };
     }
     case "take":
-      return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, waitMs });
+      return client.rateLimits.take(name, { limit: step.limit, windowMs: step.windowMs, ...named(step, "waitMs")[0] });
     case "locks": {
       const names: string[] = [];
       for await (const lock of client.locks.list(step.prefix)) {
@@ -101,7 +102,11 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
   throw new Error(`Unknown step: ${step.do}`);
 }
 
-async function hold({ name, holdMs }: Step, lease: Lease): Promise<object> {
+async function hold({ name, holdMs }: Step, lease: Lease | undefined): Promise<object> {
+  if (!lease) {
+    return { acquired: false };
+  }
+
   if (holdMs === undefined) {
     leases.set(name, lease);
     signals.set(name, lease.signal);
@@ -131,11 +136,11 @@ function consume({ name, shutdownTimeoutMs, steps = [], hang }: Step): Promise<v
         await aborted(signal);
       }
     };
-    client.queues.consume(name, handle, { shutdownTimeoutMs }).catch(failed);
+    client.queues.consume(name, handle, ...named({ shutdownTimeoutMs }, "shutdownTimeoutMs")).catch(failed);
   });
 }
 
-function start(under: string, name: string, ttlMs: number): Promise<void> {
+function start(under: string, name: string, options: [] | [Step]): Promise<void> {
   return new Promise((started, failed) => {
     let finish!: () => void;
     const mayFinish = new Promise<void>((resolve) => (finish = resolve));
@@ -145,10 +150,10 @@ function start(under: string, name: string, ttlMs: number): Promise<void> {
       await mayFinish;
     };
     const wrappers: Record<string, () => Promise<void>> = {
-      lock: () => client.withLock(name, (lease) => task(lease.signal), { ttlMs }),
-      campaign: () => client.runWhileLeader(name, task, { ttlMs }),
+      lock: () => client.withLock(name, (lease) => task(lease.signal), ...options),
+      campaign: () => client.runWhileLeader(name, task, ...options),
       async semaphore() {
-        await using permit = await client.semaphores.acquire(name, { ttlMs });
+        await using permit = await client.semaphores.acquire(name, ...options);
         await task(permit.signal);
       },
     };
@@ -181,8 +186,8 @@ async function work(step: Step, count: number, fail: number): Promise<object> {
       throw step.outcome === "released" ? new ReleaseMessage(step.delayMs) : new Failure(step.reason);
     }
   };
-  const { concurrency, leaseMs = 30_000, retryDelayMs } = step;
-  await client.queues.consume(step.name, handle, { concurrency, leaseMs, retryDelayMs, signal: stop.signal });
+  const [options] = named(step, "concurrency", "leaseMs", "retryDelayMs");
+  await client.queues.consume(step.name, handle, { ...options, signal: stop.signal });
   return { bodies, ...last };
 }
 

@@ -18,7 +18,7 @@ export function testFaults({ url }: Service): void {
     assert.equal(new Set(proxy.requests.map((request) => request.key)).size, 1);
     assert(proxy.requests.length >= 3);
     proxy.responsesToDrop = 2;
-    assert.equal((await client.counters.increment("lost-response")).value, 1n);
+    assert.equal(await client.counters.increment("lost-response"), 1n);
     assert.equal((await client.counters.get("lost-response")).value, 1n);
     await client.close();
     proxy.close();
@@ -174,7 +174,7 @@ export function testGlobalFaults(service: Service): void {
     const counted = client.counters.increment("crash");
     await service.start();
     lease.check();
-    assert.equal((await counted).value, 1n);
+    assert.equal(await counted, 1n);
     assert.equal((await client.locks.get("crash")).holders[0]?.fencingToken, lease.fencingToken);
     await lease.release();
     assert((await waiting).fencingToken > lease.fencingToken);

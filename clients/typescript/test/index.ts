@@ -16,6 +16,7 @@ import { testQueues } from "./queues.js";
 import { testRetryLimit } from "./retry-limit.js";
 import { Service } from "./service.js";
 import { testSignals } from "./signals.js";
+import { testTimers } from "./timers.js";
 import { testProxies, testTransport } from "./transport.js";
 import { testValues } from "./values.js";
 import { testWaitQueues } from "./wait-queues.js";
@@ -47,3 +48,4 @@ describe("the service", { concurrency: 16 }, () => {
 describe("bursts and processes", () => testBursts(service));
 describe("with exclusive use of the service and the clock", () => testGlobalFaults(service));
 describe("in fake time", testRetryLimit);
+describe("with fake timers", testTimers);

@@ -20,7 +20,7 @@ export function testLocks({ url }: Service): void {
   test("LockHeld lists the current holders", async () => {
     await using client = new Client({ url, owner: "ann" });
     await using lease = await client.lock("taken", { metadata: { job: "42" } });
-    await assert.rejects(client.lock("taken", { owner: "bob" }), (error) => {
+    await assert.rejects(client.lock("taken", { owner: "bob", waitMs: 0 }), (error) => {
       assert(error instanceof LockHeld);
       assert.equal(error.problem.holders?.[0]?.owner, "ann");
       assert.equal(error.problem.holders[0].fencingToken, lease.fencingToken);
@@ -31,7 +31,7 @@ export function testLocks({ url }: Service): void {
   test("a waiter gets a released lock with a higher fencing token", async () => {
     await using client = new Client({ url });
     const first = await client.lock("handover");
-    const waiting = client.lock("handover", { waitMs: Infinity });
+    const waiting = client.lock("handover");
     await eventually("the waiter is queued", async () => (await client.locks.get("handover")).queueLength === 1);
     await first.release();
     await using second = await waiting;

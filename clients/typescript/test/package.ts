@@ -70,12 +70,12 @@ export function testPackage({ url }: Service): void {
         "es2022,dom,esnext.disposable",
       ];
       await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...options, files[0]!);
-      assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nInvoice 1\n$/);
+      assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nOrder 1\n$/);
 
       // The leader and the worker run until SIGTERM, and must then exit by themselves.
       for (const [file, expected] of [
         [files[1]!, /^Leading in term \d+/],
-        [files[2]!, /^Sending invoice 1/],
+        [files[2]!, /^Confirming order 1/],
       ] as const) {
         const child = spawn(process.execPath, [file], { cwd: project, stdio: ["ignore", "pipe", "inherit"] });
         const exit = once(child, "exit");

@@ -20,7 +20,7 @@ export function testPrimitives({ url }: Service): void {
     await client.semaphores.set("slots", { limit: 2 });
     await client.semaphores.acquire("slots");
     const second = await client.semaphores.acquire("slots");
-    await assert.rejects(client.semaphores.acquire("slots"), NoPermits);
+    await assert.rejects(client.semaphores.acquire("slots", { waitMs: 0 }), NoPermits);
     await second.release();
     assert.equal((await client.semaphores.get("slots")).available, 1);
     assert.deepEqual(
@@ -32,7 +32,7 @@ export function testPrimitives({ url }: Service): void {
 
   test("a leader is visible to others and can resign", async () => {
     const leader = await client.elections.campaign("importer", { value: { port: 1 } });
-    await assert.rejects(client.elections.campaign("importer", { candidate: "bob" }), NotElected);
+    await assert.rejects(client.elections.campaign("importer", { candidate: "bob", waitMs: 0 }), NotElected);
     await client.elections.proclaim(leader, { port: 2 });
     assert.deepEqual((await client.elections.get("importer")).leader?.value, { port: 2 });
     const next = client.elections.campaign("importer", { candidate: "bob", waitMs: 60_000 });
@@ -72,12 +72,12 @@ export function testPrimitives({ url }: Service): void {
   });
 
   test("a counter with a TTL expires", async () => {
-    assert((await client.counters.increment("expiring", { ttlMs: 3_600_000 })).expiresInMs! > 3_000_000);
+    await client.counters.increment("expiring", { ttlMs: 3_600_000 });
     assert((await client.counters.get("expiring")).expiresInMs! > 3_000_000);
     assert.equal((await client.counters.set("expiring", 5)).expiresInMs, undefined);
     await client.counters.set("expiring", 5, { ttlMs: 1 });
     await eventually("the counter has expired", async () => (await all(client.counters.list("expiring"))).length === 0);
-    assert.equal((await client.counters.increment("expiring")).value, 1n);
+    assert.equal(await client.counters.increment("expiring"), 1n);
   });
 
   test("list reads all pages", async () => {
@@ -122,7 +122,7 @@ export function testPrimitives({ url }: Service): void {
       return "partial";
     };
     // A short lease, because the client does not release a lease that it believes the service has already ended.
-    await assert.rejects(client.once.get("lost", compute, { leaseMs: 5_000 }), LeaseLost);
+    await assert.rejects(client.once.get("lost", compute, { ttlMs: 5_000 }), LeaseLost);
     assert.equal(await client.once.get("lost", () => "complete", { waitMs: 60_000 }), "complete");
   });
 

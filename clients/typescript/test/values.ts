@@ -11,10 +11,10 @@ export function testValues({ url }: Service): void {
   test("counter values beyond 2^53 are exact", async () => {
     await client.counters.set("large", large);
     for (const step of [1n, 2n, 3n, 4n]) {
-      assert.deepEqual(await client.counters.increment("large"), { name: "large", value: large + step, previous: large + step - 1n });
+      assert.equal(await client.counters.increment("large"), large + step);
     }
 
-    assert.equal((await client.counters.increment("large", -4)).value, large);
+    assert.equal(await client.counters.increment("large", -4), large);
     assert.equal((await client.counters.get("large", { atLeast: large, atMost: large })).value, large);
     assert.equal((await client.counters.list("large")[Symbol.asyncIterator]().next()).value?.value, large);
     const { results } = await client.transaction({
@@ -77,7 +77,7 @@ export function testValues({ url }: Service): void {
   });
 
   test("a URL string is a list", async () => {
-    assert.equal((await new Client(`http://127.0.0.1:1, ${url},`).counters.increment("listed-urls")).value, 1n);
+    assert.equal(await new Client(`http://127.0.0.1:1, ${url},`).counters.increment("listed-urls"), 1n);
   });
 
   test("lease ids, delivery ids and API keys do not appear when objects are logged", async () => {
