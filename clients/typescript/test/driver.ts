@@ -7,6 +7,7 @@ import { Client, type Handler, type Lease, type Message, RejectMessage, ReleaseM
 type Step = Record<string, any>;
 
 let client: Client;
+let isClosed = false;
 const leases = new Map<string, Lease>();
 const signals = new Map<string, AbortSignal>();
 const finishers = new Map<string, () => Promise<unknown>>();
@@ -24,9 +25,11 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
   const leaseOptions = named({ ...step, waitMs, signal }, "ttlMs", "waitMs", "mode", "permits", "signal");
   switch (step.do) {
     case "open":
+      isClosed = false;
       client = new Client(...named({ ...step, url: step.urls }, "url", "key", "keyFile", "owner", "retryTimeoutMs"));
       return;
     case "close":
+      isClosed = true;
       return void (await client.close());
     case "lock":
       return hold(step, await client[step.try ? "tryLock" : "lock"](name, ...leaseOptions));
@@ -146,8 +149,10 @@ function start(under: string, name: string, options: [] | [Step]): Promise<void>
     const mayFinish = new Promise<void>((resolve) => (finish = resolve));
     const task = async (signal: AbortSignal) => {
       started();
-      await once(signal, "abort");
       await mayFinish;
+      if (isClosed) {
+        await aborted(signal);
+      }
     };
     const wrappers: Record<string, () => Promise<void>> = {
       lock: () => client.withLock(name, (lease) => task(lease.signal), ...options),
