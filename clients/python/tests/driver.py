@@ -82,7 +82,8 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
             return {"value": turn.value}
         case "spawn":
             names = [step["step"]["name"].replace("{i}", str(number)) for number in range(step["count"])]
-            spawned[step["id"]] = [in_background(execute(client, {**step["step"], "name": one})) for one in names]
+            run = execute_cancellable if USE_ASYNCIO else execute  # A thread cannot be cancelled.
+            spawned[step["id"]] = [in_background(run(client, {**step["step"], "name": one})) for one in names]
         case "join":
             answers = await asyncio.gather(*spawned.pop(step["id"]))
             return {"outcomes": Counter(answer.get("error", "ok") for answer in answers)}
