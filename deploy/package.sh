@@ -7,7 +7,7 @@
 #           The default is Linux, macOS and Windows.
 #   --to    The output directory. The default is artifacts/packages, which is emptied first if no PART is given.
 #   PART    lockctl, lockservice, python, typescript, dotnet, dotnet-testhost, go, java, chart or sbom. The default is all of them.
-#           The SBOM covers the parts that precede it.
+#           The chart comes with its backup and restore scripts. The SBOM covers the parts that precede it.
 #
 # The executables for Linux are native (Native AOT), and must be built on Linux. That needs gcc or clang, and for the other architecture
 # clang and Debian's crossbuild-essential-arm64 or -amd64. The executables for macOS are native if they are built on macOS. All others
@@ -284,6 +284,7 @@ chart() {
   helm package "$repository/deploy/helm" --destination "$work"
   # Helm's own file name is also that of the npm package.
   mv "$work/lockservice-$version.tgz" "$output/lockservice-chart-$version.tgz"
+  cp "$repository/deploy/kubernetes-backup.sh" "$repository/deploy/kubernetes-restore.sh" "$output"
 }
 
 # Syft reads the builds' dependency lists rather than the packages, because a Native AOT executable does not name its dependencies.

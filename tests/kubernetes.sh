@@ -7,7 +7,7 @@
 #
 # To use another cluster, set TEST_KUBECONFIG to the full path of its kubeconfig file. THE TEST DRAINS THAT CLUSTER'S NODES. The cluster
 # needs three nodes with the image lockservice:VERSION, and a default storage class that allows expansion. This machine then needs
-# kubectl, helm and Go. .github/workflows/nightly.yml has an example.
+# kubectl, helm, jq and Go. .github/workflows/nightly.yml has an example.
 set -euo pipefail
 
 service=$(realpath -e "${1:?Usage: tests/kubernetes.sh EXECUTABLE}")

@@ -5,10 +5,11 @@ ln -s "$REPOSITORY/deploy" deploy
 ln -s "$SERVICE" bin/lockservice
 instances=deployment/lockservice
 servers=statefulset/lockservice-zookeeper
+source "$SCRIPTS/kubernetes-disasters.sh"
 
-# follow PAGE HEADING: runs the manual's commands, with the image that the nodes have.
+# follow PAGE HEADING [SED_SCRIPT]: runs the manual's commands, with the image that the nodes have.
 follow() {
-  example "operations/$1" "$2" | sed 's|registry.example/||' > example.sh
+  example "operations/$1" "$2" | sed "s|registry.example/||; ${3:-}" > example.sh
   [[ -s example.sh ]]
   sh -e example.sh
 }
@@ -47,10 +48,53 @@ END
   tar -c load-client tls.crt | kubectl exec -i client -- tar -x -C /tmp
 }
 
-# client COMMAND [URL]: runs load-client.go in its pod.
+# client COMMAND: runs load-client.go in its pod, against $URL if that is set.
 client() {
-  kubectl exec -i client -- env LOCKSERVICE_URL="${2:-http://lockservice:8080}" LOCKSERVICE_KEY="$(head -n 1 key)" \
+  kubectl exec -i client -- env LOCKSERVICE_URL="${URL:-http://lockservice:8080}" LOCKSERVICE_KEY="$(head -n 1 key)" \
     LOCKSERVICE_CA_FILE=/tmp/tls.crt /tmp/load-client "$1"
+}
+
+volume_pod() {
+  kubectl get pod client -o json | jq --arg claim "data-lockservice-zookeeper-$1" --arg commands "$2" '{
+    apiVersion, kind, metadata: {name: "volume"}, spec: {
+      restartPolicy: "Never", tolerations: [{operator: "Exists"}], securityContext: (.spec.securityContext + {runAsGroup: 1000}),
+      volumes: [{name: "zk", persistentVolumeClaim: {claimName: $claim}}],
+      containers: [.spec.containers[0] + {command: ["sh", "-c", $commands], volumeMounts: [{name: "zk", mountPath: "/zk"}]}]}}'
+}
+
+# on_volume INDEX COMMANDS: runs the commands with a stopped server's volume at /zk, and writes its node to the file volume-node.
+on_volume() {
+  volume_pod "$@" | kubectl create -f - >&2
+  kubectl wait pod/volume --for jsonpath='{.status.phase}'=Succeeded --timeout 5m >&2
+  kubectl logs volume
+  node_of volume > volume-node
+  kubectl delete pod volume >&2
+}
+
+find_leader() {
+  for leader in 0 1 2; do ! is_leader $((leader + 1)) || return 0; done
+  return 1
+}
+
+replace_the_leaders_claim() {
+  local old
+  eventually find_leader
+  volume() { kubectl get pvc "data-lockservice-zookeeper-$leader" -o jsonpath='{.spec.volumeName}'; }
+  old=$(volume)
+  follow runbook.md 'Replace a claim on Kubernetes' "s/^server=.*/server=lockservice-zookeeper-$leader/"
+  [[ $(volume) != "$old" ]]
+}
+
+# The runbook's steps for a disk. The cordon keeps the server stopped.
+replace_the_leaders_disk() {
+  local node index
+  eventually find_leader
+  index=$leader node=$(node_of "lockservice-zookeeper-$leader")
+  kubectl cordon "$node"
+  replace_server $((index + 1))
+  on_volume "$index" 'rm -r /zk/*/version-2'
+  eventually find_leader
+  kubectl uncordon "$node"
 }
 
 drain_nodes() {
@@ -81,10 +125,16 @@ upgrade_and_roll_back() {
   prints Xmx1024m kubectl get pod lockservice-zookeeper-0 -o yaml
 }
 
+back_up_daily() { follow kubernetes.md 'Back up every day' "s|/var/backups/lockservice|daily|; s|/usr/local/bin|$PWD/deploy|"; }
+
 back_up_and_enlarge_volumes() {
   client counter > before-backup
   follow kubernetes.md 'Back up'
   client counter > after-backup
+
+  mkdir daily && touch -d '20 days ago' daily/{old.backup,restored-tokens}
+  back_up_daily 2> errors
+  [[ ! -s errors && $(echo daily/*) == daily/2*[0-9].backup\ daily/restored-tokens ]]
 
   follow kubernetes.md 'Enlarge the volumes'
   [[ $(kubectl get pvc,statefulset -o jsonpath='{..requests.storage}') == '200Gi 200Gi 200Gi 200Gi' ]]
@@ -102,8 +152,10 @@ prepare_worst_case
 under_load restart_workloads
 under_load upgrade_and_roll_back
 under_load back_up_and_enlarge_volumes
-last_value=$(client counter)
-last_token=$(client token)
+under_load replace_the_leaders_claim
+under_load replace_the_leaders_disk
+client jump > last-value
+client token > last-token
 
 # Without a quorum no instance is ready, and that must not block a drain.
 kubectl scale $servers --replicas 1
@@ -113,13 +165,21 @@ node=$(kubectl get pod --selector app.kubernetes.io/component=server -o jsonpath
 kubectl drain "$node" --delete-emptydir-data --pod-selector app.kubernetes.io/component=server --timeout 5m
 kubectl uncordon "$node"
 
-# The counter returns to its value during the backup, a lock that was held then is free, and fencing tokens keep increasing.
-follow kubernetes.md Restore
-token=$(client token)
-value=$(client counter)
-echo "Figure: restore on Kubernetes: the counter went from $(< before-backup) to $(< after-backup) during the backup, and is $value again."
-(($(< before-backup) <= value && value <= $(< after-backup) && value < last_value && token > last_token))
-wait_until_ready
+# Nor may the manual's steps delete a claim or an old backup then.
+fails_with 'no quorum' follow runbook.md 'Replace a claim on Kubernetes'
+touch -d '20 days ago' daily/old.backup
+fails_with 'is the leader' back_up_daily
+[[ -e daily/old.backup ]]
+kubectl scale $servers --replicas 3
+assert_unchanged
+
+mistakes_change_nothing
+early_sync_stops_the_restore
+interrupted_restore_blocks_the_servers_despite_a_sync
+only_the_last_volume_survives
+volumes_are_blank
+subchart_in_a_cluster_with_policies
+new_cluster_can_be_upgraded_afterwards
 
 new_key
 follow kubernetes.md 'Change the keys'
@@ -136,7 +196,7 @@ kubectl scale $instances --replicas 3
 "${upgrade_to_https[@]}" --set replicas=null
 wait_until_ready
 [[ $(kubectl get $instances -o jsonpath='{.spec.replicas}') == 3 ]]
-eventually prints "$value" client counter https://lockservice:8080
+URL=https://lockservice:8080 eventually prints "$(< last-value)" client counter
 
 # The Prometheus Operator's custom resources, without their schemas.
 for kind in ServiceMonitor PrometheusRule; do
@@ -153,6 +213,12 @@ END
   eventually kubectl get "${kind,,}s"
 done
 
+head -n 1 key > prometheus.key
+follow kubernetes.md 'Scrape the metrics'
+read -r secret field < <(kubectl get servicemonitor lockservice -o json |
+  jq -r '.spec.endpoints[0].authorization.credentials | "\(.name) \(.key)"')
+[[ $(kubectl get secret "$secret" -o jsonpath="{.data.$field}" | base64 -d) == "$(< prometheus.key)" ]]
+
 # A violation of the namespace's pod security level is reported as a warning.
 for values in "$SCRIPTS"/../Values/*.yaml; do
   helm template other deploy/helm --values "$values" | kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f -
@@ -164,5 +230,5 @@ kubectl cordon --selector "$other_nodes"
 follow kubernetes.md 'Try it on one node'
 kubectl uncordon --selector "$other_nodes"
 kubectl label namespace lockservice lockservice-client=true
-client token http://lockservice.lockservice-trial:8080
+URL=http://lockservice.lockservice-trial:8080 client token
 kubectl delete namespace lockservice lockservice-trial --wait=false

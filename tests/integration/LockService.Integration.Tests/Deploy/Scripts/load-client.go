@@ -2,6 +2,7 @@
 //
 //	load-client load       runs holders, waiters and a counter until its input ends, and prints the longest pauses
 //	load-client counter    prints the counter's value
+//	load-client jump       adds a million to the counter, and prints its value
 //	load-client token      acquires and releases a lock of the holders without waiting, and prints the fencing token
 //
 // It exits with 1 if a call fails, a lease is or could have been lost, two waiters hold their lock together, or the counter is not exact.
@@ -38,6 +39,8 @@ func main() {
 		runLoad()
 	case "counter":
 		fmt.Println(increment(newClient(), 0))
+	case "jump":
+		fmt.Println(increment(newClient(), 1_000_000))
 	case "token":
 		lease := hold(0)
 		check("release", lease.Release())
