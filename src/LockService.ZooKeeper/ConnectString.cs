@@ -35,6 +35,13 @@ public sealed class ConnectString
             chroot = "";
         }
 
+        // ZooKeeper's own client takes "a/locks,b/locks" for one server and the chroot "/locks,b/locks". Clients with that string and
+        // with the corrected one would silently work on different trees.
+        if (chroot.Contains(',', StringComparison.Ordinal))
+        {
+            throw new FormatException($"The chroot '{chroot}' contains a comma. Write it once, at the end: host:port,host:port/chroot.");
+        }
+
         if (chroot.Length > 0 && !NodePath.IsValid(chroot))
         {
             throw new FormatException($"The chroot '{chroot}' of the connect string is not a node path. Write host:port,host:port/chroot.");

@@ -37,6 +37,9 @@ public sealed class ConnectStringTests
     [InlineData("[]:1")]
     [InlineData("a/x/")]
     [InlineData("a/x//y")]
+    [InlineData("a:2181/locks,b:2181/locks")]
+    [InlineData("a/,b/x")]
+    [InlineData("a,b/locks,")]
     public void Parse_rejects_an_invalid_connect_string(string text) => Assert.Throws<FormatException>(() => ConnectString.Parse(text));
 
     [Fact]
