@@ -46,6 +46,14 @@ groups:
           summary: "The ZooKeeper server {{ $labels.server }} serves no requests. Another failure may cost the ensemble its quorum."
           runbook_url: docs/operations/troubleshooting.md#zookeeperserverdown
 
+      # Lost data does not come back, so this fires until an operator restarts the instance.
+      - alert: ZooKeeperLostWrites
+        expr: sum by (job, namespace, instance) (lockservice_commit_data_losses_total{job="lockservice"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} found that ZooKeeper has lost acknowledged writes. Locks may have had two holders."
+          runbook_url: docs/operations/troubleshooting.md#zookeeperlostwrites
+
       - alert: LockServiceFails
         expr: >-
           sum by (job, namespace, instance) (irate(http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."}[3m])

@@ -30,8 +30,8 @@ internal sealed class Batch(List<PendingWrite> writes)
     /// <summary>Whether an attempt failed because of one of its writes.</summary>
     internal bool HadConflict { get; private set; }
 
-    /// <summary>When the first attempt was sent, as a <see cref="TimeProvider"/> timestamp; null until then.</summary>
-    internal long? FirstSentAt { get; set; }
+    /// <summary>When the first attempt was sent; null until then.</summary>
+    internal SendTime? FirstSentAt { get; set; }
 
     /// <summary>The approximate size of the remaining writes in bytes.</summary>
     internal int Bytes => writes.Sum(write => write.Write.Bytes);

@@ -51,7 +51,7 @@ internal sealed partial class BatchSender(
             await retries.Writes.ExecuteAsync(token => SendOnCurrentSessionAsync(pipeline, batch, token), stop);
             if (batch.FirstSentAt is { } firstSentAt)
             {
-                pipeline.Metrics.RecordSettled(clock.GetElapsedTime(firstSentAt));
+                pipeline.Metrics.RecordSettled(clock.GetElapsedTime(firstSentAt.Timestamp));
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -126,7 +126,7 @@ internal sealed partial class BatchSender(
 
         if (batch.FirstSentAt is null)
         {
-            batch.FirstSentAt = clock.GetTimestamp();
+            batch.FirstSentAt = SendTime.Now(clock);
             pipeline.Metrics.RecordSent(attempt.Writes, clock);
         }
         else
@@ -153,8 +153,8 @@ internal sealed partial class BatchSender(
             Stat sequence = result.Parts[0].Stat!.Value;
             Invariant.Check(sequence.Version == expectedVersion + 1, "Each committed batch advances the sequence znode by exactly one.");
             pipeline.CacheLimiter.RecordCommit(pipeline.Sequence.Path, sequence.ModifiedZxid);
-            pipeline.Sequence.Advance();
-            Timeline.Record(sequence.ModifiedZxid, batch.FirstSentAt.Value);
+            pipeline.Sequence.Advance(batch.FirstSentAt.Value);
+            Timeline.Record(sequence.ModifiedZxid, batch.FirstSentAt.Value.Timestamp);
             batch.CompleteApplied(attempt, sequence);
             return true;
         }
@@ -201,10 +201,36 @@ internal sealed partial class BatchSender(
 
         // The write to the sequence znode failed, although no earlier attempt can have been applied. Only this pipeline writes that znode,
         // so it must have been deleted, usually by another instance's SequenceZnodeSweep, or ZooKeeper's data was replaced.
-        Log.SequenceZnodeLost(logger, result.Error);
-        pipeline.Sequence.Replace();
         batch.MarkNotApplied();
+        bool isDataLost = false;
+        if (result.Error is ErrorCode.NoNode or ErrorCode.BadVersion)
+        {
+            (_, Stat? stored) = await pipeline.Sequence.ReadAsync(client, cancellationToken);
+            isDataLost = pipeline.Sequence.ProvesDataLoss(stored?.Version);
+        }
+
+        ReplaceSequenceZnode(pipeline, batch, isDataLost);
         return false;
+    }
+
+    /// <summary>Reports that the sequence znode is not as the pipeline left it, and continues with a new one.</summary>
+    private void ReplaceSequenceZnode(PipelineState pipeline, Batch batch, bool isDataLost)
+    {
+        if (isDataLost)
+        {
+            Log.DataLost(logger, pipeline.Sequence.Path, pipeline.Sequence.Version);
+            pipeline.Metrics.RecordDataLoss();
+        }
+        else if (batch.IsOpen)
+        {
+            Log.OutcomeLost(logger);
+        }
+        else
+        {
+            Log.SequenceZnodeLost(logger);
+        }
+
+        pipeline.Sequence.Replace();
     }
 
     /// <summary>
@@ -260,17 +286,16 @@ internal sealed partial class BatchSender(
         CancellationToken cancellationToken
     )
     {
-        (long Number, Stat Stat)? applied = await pipeline.Sequence.ReadAsync(client, cancellationToken);
-        if (applied is not { } found || batch.FindOpen(found.Number) is not { } attempt)
+        (long? number, Stat? stored) = await pipeline.Sequence.ReadAsync(client, cancellationToken);
+        if (number is null || batch.FindOpen(number.Value) is not { } attempt)
         {
-            Log.OutcomeLost(logger);
-            pipeline.Sequence.Replace();
+            ReplaceSequenceZnode(pipeline, batch, pipeline.Sequence.ProvesDataLoss(stored?.Version));
             batch.Fail(new OutcomeUnknownException("The store's reply was lost, and the outcome can no longer be determined."));
             return;
         }
 
-        pipeline.Sequence.Advance();
-        batch.CompleteApplied(attempt, found.Stat);
+        pipeline.Sequence.Advance(batch.FirstSentAt!.Value);
+        batch.CompleteApplied(attempt, stored!.Value);
         Log.Settled(logger, attempt.Writes.Length);
     }
 
@@ -299,18 +324,28 @@ internal sealed partial class BatchSender(
         [LoggerMessage(
             32,
             LogLevel.Warning,
-            "The commit pipeline's sequence znode was lost, which is expected after an outage of several minutes. "
-                + "The pipeline continues with a new znode, and no write is affected ({Error})"
+            "The commit pipeline's sequence znode was lost. Another instance deletes it after an outage of several minutes, "
+                + "but ZooKeeper may also have lost data. The pipeline continues with a new znode"
         )]
-        internal static partial void SequenceZnodeLost(ILogger logger, ErrorCode error);
+        internal static partial void SequenceZnodeLost(ILogger logger);
 
         [LoggerMessage(
             33,
             LogLevel.Warning,
-            "The commit pipeline's sequence znode was lost, which is expected after an outage of several minutes. "
-                + "The pipeline continues with a new znode. The outcome of the writes that were in flight is unknown"
+            "The commit pipeline's sequence znode was lost. Another instance deletes it after an outage of several minutes, "
+                + "but ZooKeeper may also have lost data. The pipeline continues with a new znode. "
+                + "The outcome of the writes that were in flight is unknown"
         )]
         internal static partial void OutcomeLost(ILogger logger);
+
+        [LoggerMessage(
+            39,
+            LogLevel.Error,
+            "ZooKeeper has lost acknowledged writes: {Path} had version {Version}, and is now older or missing. "
+                + "Locks may have two holders, and counters may have gone back. "
+                + "See docs/operations/troubleshooting.md#zookeeperlostwrites"
+        )]
+        internal static partial void DataLost(ILogger logger, string path, int version);
 
         [LoggerMessage(35, LogLevel.Error, "A batch could not be settled")]
         internal static partial void Broken(ILogger logger, Exception exception);

@@ -32,6 +32,12 @@ internal sealed class CommitMetrics : IDisposable
             "Batches resent after a conflict or a lost response"
         );
         Meter.CreateObservableCounter(
+            "lockservice.commit.data_losses",
+            () => Sum(pipeline => pipeline.DataLosses),
+            "{detection}",
+            "Times that a pipeline found that ZooKeeper had lost acknowledged writes"
+        );
+        Meter.CreateObservableCounter(
             "lockservice.commit.failures",
             () =>
                 Enum.GetValues<WriteFailure>()
@@ -107,6 +113,7 @@ internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiti
     private readonly KeyValuePair<string, object?> _pipeline = new("pipeline", name);
     private readonly long[] _failures = new long[Enum.GetValues<WriteFailure>().Length];
     private long _resends;
+    private long _dataLosses;
 
     internal string Name => name;
 
@@ -114,6 +121,8 @@ internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiti
     internal long Waiting => waiting.Count;
 
     internal long Resends => Interlocked.Read(ref _resends);
+
+    internal long DataLosses => Interlocked.Read(ref _dataLosses);
 
     internal long Failures(WriteFailure reason) => Interlocked.Read(ref _failures[(int)reason]);
 
@@ -137,6 +146,8 @@ internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiti
 
     /// <summary>Records a further attempt of a batch.</summary>
     internal void RecordResent() => Interlocked.Increment(ref _resends);
+
+    internal void RecordDataLoss() => Interlocked.Increment(ref _dataLosses);
 
     /// <summary>Records the time until a batch's outcome was known.</summary>
     internal void RecordSettled(TimeSpan duration) => _duration.Record(duration.TotalSeconds, _pipeline);

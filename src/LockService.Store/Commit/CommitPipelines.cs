@@ -68,7 +68,7 @@ internal sealed class CommitPipelines : IAsyncDisposable
             var pipelines = new CommitPipeline[count];
             for (int i = 0; i < count; i++)
             {
-                var sequence = new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{first + i}", options.SequenceZnodeVersions);
+                var sequence = new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{first + i}", options, clock);
                 var waiting = new WriteQueue(MaxWaitingWrites / backlogs, MaxWaitingBytes / backlogs);
                 var state = new PipelineState(sequence, cacheLimiter, _metrics.For(name, waiting));
                 pipelines[i] = new CommitPipeline(sender, state, waiting, limit, background, clock);

@@ -43,7 +43,7 @@ public sealed class SequenceZnodeSweepTests
         });
 
     [Theory]
-    [InlineData(false, "no write is affected")]
+    [InlineData(false, "continues with a new znode")]
     [InlineData(true, "is unknown")]
     public Task Instance_that_returns_from_a_long_partition_logs_a_warning_that_names_the_outage(bool isWriting, string consequence) =>
         Scenario.RunAsync(async cluster =>
@@ -72,5 +72,6 @@ public sealed class SequenceZnodeSweepTests
             FakeLogRecord line = log.GetSnapshot().First(line => line.Message.Contains("znode was lost", StringComparison.Ordinal));
             Assert.Equal(LogLevel.Warning, line.Level);
             Assert.Matches($"after an outage.*{consequence}", line.Message);
+            Assert.DoesNotContain(log.GetSnapshot(), DataLossTests.IsDataLoss);
         });
 }

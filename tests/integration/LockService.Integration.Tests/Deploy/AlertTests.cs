@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Integration.Tests.Deploy;
@@ -68,6 +69,7 @@ public sealed class AlertTests : IAsyncLifetime
         await SetShareAsync(100);
         await CauseAsync("IdempotencyRecordsFillUp", WriteRecordsAsync);
 
+        await CauseAsync("ZooKeeperLostWrites", DeleteSequenceZnodesAsync);
         await MisuseAsync();
         await FillAsync();
 
@@ -119,6 +121,17 @@ public sealed class AlertTests : IAsyncLifetime
                 }
             );
         });
+    }
+
+    private async Task DeleteSequenceZnodesAsync()
+    {
+        await using ZooKeeperClient direct = await _store.ConnectAsync();
+        foreach (string name in (await direct.GetChildrenAsync("/lockservice/commit"))!.Names)
+        {
+            await direct.DeleteAsync($"/lockservice/commit/{name}");
+        }
+
+        await PostAsync("counters/slow/increment", new { });
     }
 
     private Task SetShareAsync(int percent) =>

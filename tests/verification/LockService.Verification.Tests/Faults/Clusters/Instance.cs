@@ -134,7 +134,7 @@ internal sealed partial class Instance : IAsyncDisposable
 
     /// <summary>Matches the log entry of a bug, and the next line, on which a text log has the exception.</summary>
     [GeneratedRegex(
-        @"^.*(Background work hit a bug|A batch could not be settled|An invariant of the service is violated).*\n?.*",
+        @"^.*(Background work hit a bug|A batch could not be settled|An invariant of the service is violated|lost acknowledged writes).*\n?.*",
         RegexOptions.Multiline
     )]
     private static partial Regex BugEntry();
