@@ -14,17 +14,8 @@ public static class ResourceNames
     /// <summary>The maximum length of a name, in bytes of UTF-8.</summary>
     public const int MaxLength = 200;
 
-    /// <summary>The rules as a JSON Schema pattern. It omits the length in bytes and the few unprintable characters above U+009F.</summary>
-    public const string Pattern = $@"^{NotDotOrSlash}{NotSlash}*(/(\.{{0,2}}{NotDotOrSlash}{NotSlash}*|\.{{3}}{NotSlash}*))*$";
-
-    /// <summary>The rules of <see cref="FindPrefixError"/> as a JSON Schema pattern.</summary>
-    public const string PrefixPattern = $"^({NotDotOrSlash}({NotSlash}|/)*)?$";
-
     /// <summary>Separates the segments of a name.</summary>
     public const char Separator = '/';
-
-    private const string NotDotOrSlash = @"[^\x00-\x1F\x7F-\x9F*./]";
-    private const string NotSlash = @"[^\x00-\x1F\x7F-\x9F*/]";
 
     /// <summary>Whether the text is a valid name.</summary>
     public static bool IsValid(string? name) => name is not null && FindError(name) is null;

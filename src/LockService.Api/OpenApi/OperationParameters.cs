@@ -28,7 +28,7 @@ internal static class OperationParameters
         return new ParameterMetadata(
             ParameterLocation.Path,
             NameInPath.Parameter,
-            "The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.",
+            "The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.",
             schema
         )
         {

@@ -21,9 +21,6 @@ internal static class IdempotencyKey
     internal const string ReplayedHeader = "Idempotency-Replayed";
     internal const int MaxLength = 128;
 
-    /// <summary>The syntax for the OpenAPI document: up to 128 characters, bare or as a quoted string with backslash escapes.</summary>
-    internal const string Pattern = """^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")?$""";
-
     private const string Rule = "must be sent once and have 1 to 128 printable ASCII characters, optionally enclosed in double quotes.";
 
     /// <summary>Adds an error if the key is malformed, or if the endpoint does not support idempotency keys.</summary>
@@ -135,11 +132,10 @@ internal static class IdempotencyKeyExtensions
     private static readonly ParameterMetadata s_parameter = new(
         ParameterLocation.Header,
         IdempotencyKey.Header,
-        "A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
+        "A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
         new()
         {
             Type = JsonSchemaType.String,
-            Pattern = IdempotencyKey.Pattern,
             Default = "",
         }
     );

@@ -220,7 +220,6 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         {
             Type = JsonSchemaType.String,
             MaxLength = ResourceNames.MaxLength,
-            Pattern = ResourceNames.PrefixPattern,
         };
 
     private static bool ReadDelimiter(IQueryCollection query, RequestErrors errors)

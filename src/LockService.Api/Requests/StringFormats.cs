@@ -23,6 +23,5 @@ internal static class StringFormats
     {
         schema.MinLength = format.MinLength > 0 ? format.MinLength : null;
         schema.MaxLength = format.MaxLength;
-        schema.Pattern = format.Pattern;
     }
 }

@@ -8,8 +8,5 @@ public class NameAttribute : StringFormatAttribute
     public override int MaxLength => ResourceNames.MaxLength;
 
     /// <inheritdoc/>
-    public override string? Pattern => ResourceNames.Pattern;
-
-    /// <inheritdoc/>
     public override string? FindError(string value) => ResourceNames.FindError(value);
 }

@@ -3,7 +3,7 @@ using System.ComponentModel.DataAnnotations;
 namespace LockService.Contracts.Validation;
 
 /// <summary>
-/// A rule for a string, or for every string in a list. The rule also provides its JSON Schema keywords, so that validation and the OpenAPI
+/// A rule for a string, or for every string in a list. The rule also provides its limits on the length, so that validation and the OpenAPI
 /// document cannot disagree. Null is valid: add <see cref="RequiredAttribute"/> to reject it.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property)]
@@ -14,9 +14,6 @@ public abstract class StringFormatAttribute : ValidationAttribute
 
     /// <summary>The schema's <c>maxLength</c>, in Unicode code points.</summary>
     public abstract int MaxLength { get; }
-
-    /// <summary>The schema's <c>pattern</c>, or null if all characters are allowed.</summary>
-    public abstract string? Pattern { get; }
 
     /// <summary>Checks one string.</summary>
     /// <returns>Null if it is valid; otherwise the rest of a sentence that starts with the field's name.</returns>

@@ -17,9 +17,6 @@ public class TextAttribute(int maxLength) : StringFormatAttribute
     public override int MaxLength => maxLength;
 
     /// <inheritdoc/>
-    public override string? Pattern => @"^[^\u0000-\u001F\u007F-\u009F]+$";
-
-    /// <inheritdoc/>
     public override string? FindError(string value)
     {
         ArgumentNullException.ThrowIfNull(value);

@@ -62,6 +62,16 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
         Assert.Equal((await fixture.Caller.GetAsync(path)).Headers["Content-Type"], head.Headers["Content-Type"]);
     }
 
+    /// <summary>
+    /// Generators copy a pattern into the client's source. Ruby cannot load <c>\x9F</c>, and PHP has no <c>\u</c> and matches bytes.
+    /// </summary>
+    [Fact]
+    public async Task Patterns_are_plain_ASCII_without_escapes()
+    {
+        string[] lines = (await GeneratedDocument.YamlAsync()).Split('\n');
+        Assert.All(lines, line => Assert.DoesNotMatch(@"^ *pattern: .*(\\|[^ -~])", line));
+    }
+
     [Fact]
     public async Task Only_the_stable_core_is_not_marked_as_preview()
     {

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using LockService.Api.Requests;
 using Microsoft.Extensions.Primitives;
 using Xunit;
@@ -164,7 +163,6 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
             .Value!;
 
         Assert.Equal("", (string?)parameter["schema"]!["default"]);
-        Assert.Matches(IdempotencyKey.Pattern, "");
         Assert.Equal(1, (await PostAsync(_counter, "", "{}")).Expect(200).Number("value"));
         Assert.Equal(2, (await PostAsync(_counter, "", "{}")).Expect(200).Number("value"));
     }
@@ -187,24 +185,22 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
     [InlineData("k\t", null)]
     [InlineData("k\u007f", null)]
     [InlineData("k\u00e9", null)]
-    public void Parser_and_OpenAPI_pattern_agree_on_the_key_syntax(string written, string? key)
+    public void Parser_enforces_the_key_syntax(string written, string? key)
     {
         Assert.Equal(key, IdempotencyKey.Parse(written));
-        Assert.Equal(key is not null, Regex.IsMatch(written, IdempotencyKey.Pattern));
     }
 
     [Theory]
     [InlineData(128, true)]
     [InlineData(129, false)]
     [InlineData(10 * 1024, false)]
-    public void Parser_and_OpenAPI_pattern_agree_on_the_maximum_length(int length, bool valid)
+    public void Parser_enforces_the_maximum_length(int length, bool valid)
     {
         string key = new('k', length);
 
         Assert.All([key, $"\"{key}\""], written =>
         {
             Assert.Equal(valid, IdempotencyKey.Parse(written) is not null);
-            Assert.Equal(valid, Regex.IsMatch(written, IdempotencyKey.Pattern));
         });
     }
 

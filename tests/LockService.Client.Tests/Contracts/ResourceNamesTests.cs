@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using LockService.Contracts;
 using Xunit;
 
@@ -15,11 +14,7 @@ public sealed class ResourceNamesTests
     [InlineData("\U0001F469\u200D\U0001F4BB")]
     [InlineData("\uE000\U000F0000\uFFFD")]
     [InlineData("a/.b/.../c.")]
-    public void Printable_text_is_valid_and_matches_the_schema_pattern(string name)
-    {
-        Assert.Null(ResourceNames.FindError(name));
-        Assert.Matches(new Regex(ResourceNames.Pattern), name);
-    }
+    public void Printable_text_is_valid(string name) => Assert.Null(ResourceNames.FindError(name));
 
     [Theory]
     [InlineData("", "empty")]
