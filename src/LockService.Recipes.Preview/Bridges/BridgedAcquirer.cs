@@ -47,7 +47,7 @@ internal sealed class BridgedAcquirer(
 )
 {
     /// <inheritdoc cref="AcquireOverride"/>
-    internal Acquire? Override(LeaseResource resource) => locks.Find(resource) is null ? null : AcquireAsync;
+    internal AcquireHandler? Override(LeaseResource resource) => locks.Find(resource) is null ? null : AcquireAsync;
 
     private async Task<AcquireResult> AcquireAsync(LeaseRequest request, CancellationToken cancellationToken)
     {

@@ -47,7 +47,7 @@ internal sealed class ComponentLifecycle(ServiceProvider container)
     {
         InstanceRegistry registry = Get<InstanceRegistry>();
         Get<TrackedLeasePoller>().Start();
-        Get<DeletionWatcher>().Start();
+        Get<ExternalDeletionMonitor>().Start();
         Get<SweepRunner>().Start(() => registry.IsElected);
         registry.Start();
         Get<RecordSweeper>().Start(() => registry.IsElected);
@@ -73,7 +73,7 @@ internal sealed class ComponentLifecycle(ServiceProvider container)
         await Get<RecordSweeper>().DisposeAsync();
         await Get<InstanceRegistry>().DisposeAsync();
         await Get<SweepRunner>().StopAsync();
-        await Get<DeletionWatcher>().DisposeAsync();
+        await Get<ExternalDeletionMonitor>().DisposeAsync();
         await Get<TrackedLeasePoller>().DisposeAsync();
         await Get<RemoteGrantWatcher>().DisposeAsync();
         await Get<TtlTimers>().DisposeAsync();

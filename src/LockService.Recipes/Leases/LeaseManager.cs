@@ -92,7 +92,7 @@ internal sealed class LeaseManager(
     {
         LeaseResource resource = ResourceNamed(name);
         long arrivedAt = clock.GetTimestamp();
-        Acquire? bridged = findOverride(resource);
+        AcquireHandler? bridged = findOverride(resource);
         return idempotency.RunAsync<AcquireResult>(
             bridged is null ? options.Key?.AsSingleWrite() : options.Key,
             attempt: (record, _) =>
@@ -192,7 +192,7 @@ internal sealed class LeaseManager(
 
     private Deadline NewDeadline() => Deadline.After(settings.StoreDeadline, clock);
 
-    private async Task<AcquireResult> ExecuteAsync(LeaseRequest request, Acquire acquire, CancellationToken cancellationToken)
+    private async Task<AcquireResult> ExecuteAsync(LeaseRequest request, AcquireHandler acquire, CancellationToken cancellationToken)
     {
         if (request.Options.MaxHold is not null)
         {

@@ -23,7 +23,7 @@ internal static class LeaseRegistration
         services.AddSingleton<LeaseExpiryTable>();
         services.AddSingleton<LeaseExpiryMonitor>();
         services.AddSingleton<TrackedLeasePoller>();
-        services.AddSingleton<DeletionWatcher>();
+        services.AddSingleton<ExternalDeletionMonitor>();
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<RemainingTtlSaver>(provider, ExpiryCategory.Resource, "lease-times")
         );
@@ -44,6 +44,7 @@ internal static class LeaseRegistration
         services.AddSingleton<NextAttemptHints>();
         services.AddSingleton<LeaseDocumentPolicy>();
         services.AddSingleton<LeaseWriteBuilder>();
+        services.AddSingleton<LeaseCommitHandler>();
         services.AddSingleton<LeaseConflictResolver>();
         services.AddSingleton<LeaseBindingsReader>();
         services.AddSingleton<WaiterMailboxes>();

@@ -177,7 +177,7 @@ public sealed class InstanceRegistryTests
             InstanceLiveness liveness = impaired.Instance.Get<InstanceLiveness>();
             string first = await liveness.GetOrCreateOwnIdAsync(Deadline.After(s_second, cluster.Clock));
 
-            // The instance turns unready and replaces the znode while its DeletionWatcher is still reading what was deleted.
+            // The instance turns unready and replaces the znode while its ExternalDeletionMonitor is still reading what was deleted.
             impaired.Network.Latency = 1.5 * s_second;
             await cluster.Observer.DeleteAsync($"/lockservice/sessions/{first}");
             await ImpairAsync(cluster, impaired, Unready, 9 * s_second);

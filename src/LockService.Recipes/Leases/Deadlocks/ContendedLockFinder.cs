@@ -20,7 +20,7 @@ internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexe
     /// <summary>The locks that may have waiters. A cancelled call leaves the locks that it has not read here for the next call.</summary>
     private readonly HashSet<string> _candidates = [];
 
-    private LeaseDocumentReader Locks => leaseStore.Of(LeaseKind.Lock);
+    private LeaseRepository Locks => leaseStore.Of(LeaseKind.Lock);
 
     /// <summary>
     /// Returns the names of the locks that may have waiters. A lock is certain to be included if it has a waiter throughout the call. A

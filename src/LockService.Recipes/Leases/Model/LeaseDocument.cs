@@ -305,7 +305,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// Returns a copy, so that the document is written although a decision has changed nothing. A decision that returns the same object
     /// causes no write.
     /// </summary>
-    internal LeaseDocument ForceWrite() => this with { };
+    internal LeaseDocument CopyAsChanged() => this with { };
 
     /// <summary>
     /// Pauses and resumes as many waiters as fit into the pending write, and leaves the rest in <see cref="UnsavedPauses"/>. Returns the

@@ -21,6 +21,7 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </remarks>
 internal sealed class LeaseDocumentPolicy(
     LeaseWriteBuilder writeBuilder,
+    LeaseCommitHandler commitHandler,
     LeaseConflictResolver conflicts,
     WaiterMailboxes mailboxes,
     LeaseExpiryTable expiryTable,
@@ -192,7 +193,7 @@ internal sealed class LeaseDocumentPolicy(
     }
 
     public void OnCommitted(string path, LeaseDocument? before, LeaseDocument? after, CommitResult written) =>
-        writeBuilder.OnCommitted(path, before, after!, written);
+        commitHandler.OnCommitted(path, before, after!, written);
 
     private Holder WithGrantTimes(Holder holder, DateTimeOffset now)
     {

@@ -5,10 +5,10 @@ using LockService.Store.Idempotency;
 
 namespace LockService.Recipes.Leases.Persistence;
 
-/// <summary>Holds the <see cref="LeaseDocumentReader"/> of each kind, and reads and changes their documents. Thread-safe.</summary>
+/// <summary>Holds the <see cref="LeaseRepository"/> of each kind, and reads and changes their documents. Thread-safe.</summary>
 internal sealed class LeaseStore
 {
-    private readonly Dictionary<string, LeaseDocumentReader> _byFolder = [];
+    private readonly Dictionary<string, LeaseRepository> _byFolder = [];
 
     public LeaseStore(LeaseDocumentPolicy policy, DocumentRepositories repositories, CoordinationOptions options)
     {
@@ -25,17 +25,17 @@ internal sealed class LeaseStore
                 Policy = policy,
                 ReadAtOnce = 100,
             };
-            _byFolder.Add(kind.Folder, new LeaseDocumentReader(options.Root, kind, repositories.GetOrAdd(documents), policy));
+            _byFolder.Add(kind.Folder, new LeaseRepository(options.Root, kind, repositories.GetOrAdd(documents), policy));
         }
     }
 
     /// <summary>Returns the directory of one of the <see cref="LeaseKind.WithWaiters"/> kinds.</summary>
-    internal LeaseDocumentReader Of(LeaseKind kind) => _byFolder[kind.Folder];
+    internal LeaseRepository Of(LeaseKind kind) => _byFolder[kind.Folder];
 
     /// <summary>Returns the directory of a kind; null if the kind has no <see cref="LeaseDocument"/>.</summary>
-    internal LeaseDocumentReader? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
+    internal LeaseRepository? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
 
-    /// <inheritdoc cref="LeaseDocumentReader.ReadAsync"/>
+    /// <inheritdoc cref="LeaseRepository.ReadAsync"/>
     internal Task<LeaseDocument> ReadAsync(LeaseResource resource, CancellationToken cancellationToken) =>
         Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
 

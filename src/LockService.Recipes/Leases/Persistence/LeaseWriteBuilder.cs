@@ -1,4 +1,3 @@
-using LockService.Recipes.Auditing;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
@@ -10,23 +9,14 @@ namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
 /// Translates a change of a document (<see cref="LeaseDiff"/>) into the other operations of the same transaction: lease znodes, idempotency
-/// records, and notifications for other instances (<see cref="GrantNotices"/>). After the commit it notifies the local waiters.
+/// records, and notifications for other instances (<see cref="GrantNotices"/>).
 /// </summary>
 /// <remarks>
 /// Invariant: every write to an existing document checks or deletes a uniquely named child of the state that it read. A znode's version
 /// restarts at 0 when it is re-created, so the version check alone would accept a stale write (the ABA problem).
 /// <para>The class has no state, and is thread-safe.</para>
 /// </remarks>
-internal sealed class LeaseWriteBuilder(
-    WaiterMailboxes mailboxes,
-    LeaseExpiryTable expiryTable,
-    NextAttemptHints hints,
-    LeaseMetrics metrics,
-    AuditEvents audit,
-    Lazy<WaiterRecovery> recovery,
-    InstanceLifetime lifetime,
-    CoordinationOptions options
-)
+internal sealed class LeaseWriteBuilder(WaiterMailboxes mailboxes, NextAttemptHints hints, InstanceLifetime lifetime, CoordinationOptions options)
 {
     /// <summary>
     /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop thousands, and the rest learn
@@ -107,85 +97,10 @@ internal sealed class LeaseWriteBuilder(
             }
         }
 
-        foreach (Waiter waiter in WaitersToNotify(diff).Where(waiter => mailboxes.Find(waiter.Node) is null).Take(MaxNotices))
+        foreach (Waiter waiter in hints.WithoutGone(diff.DroppedWaiters).Where(waiter => mailboxes.Find(waiter.Node) is null).Take(MaxNotices))
         {
             AddNotice(write, waiter);
         }
-    }
-
-    internal void OnCommitted(string path, LeaseDocument? before, LeaseDocument after, CommitResult written)
-    {
-        var diff = LeaseDiff.Between(before ?? LeaseDocument.Empty, after);
-        foreach ((Holder holder, HolderRemoval removal) in diff.Ended)
-        {
-            string lease = $"{path}/{removal.Node}";
-            hints.SetBindings(lease, null);
-            TimeSpan? held = expiryTable.Forget(lease);
-            if (!holder.IsDelay)
-            {
-                metrics.RecordEnd(path, removal, held);
-                audit.Report(ToAuditEvent(LeaseResource.At(path), holder, removal, written.Zxid));
-            }
-        }
-
-        foreach (Holder holder in diff.NewHolders)
-        {
-            if (holder.PendingGrant is { } grant && mailboxes.Find(holder.Node) is { } mailbox)
-            {
-                mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid), grant.SentAt);
-            }
-            else if (holder.Record is { } record)
-            {
-                expiryTable.Track($"{path}/{holder.Node}", 0, new RecordWithToken(record, written.Zxid), isCached: false);
-                if (after.Waiters.Length > 0)
-                {
-                    expiryTable.Prioritize($"{path}/{holder.Node}");
-                }
-            }
-        }
-
-        if (diff.NewPlaceholder is { } placeholder && PlaceholderZnode.IsTimed(placeholder))
-        {
-            var held = new RecordWithToken(PlaceholderZnode.RecordOf(placeholder, lifetime.Id), written.Zxid);
-            expiryTable.Track($"{path}/{placeholder}", 0, held, isCached: false);
-            expiryTable.Prioritize($"{path}/{placeholder}");
-        }
-
-        foreach (Waiter waiter in WaitersToNotify(diff))
-        {
-            mailboxes.Find(waiter.Node)?.Post(WaiterNotification.Dropped);
-        }
-
-        foreach (string node in after.Dropped)
-        {
-            mailboxes.Find(node)?.Post(WaiterNotification.Dropped);
-        }
-
-        if (after.HasMaxGrants || after.UnsavedPauses is not null || after.Pages is { HasEmptyPages: true })
-        {
-            // This write reached its limit on grants, pauses or deleted pages, so another write must continue.
-            recovery.Value.RecoverInBackground(LeaseResource.At(path));
-        }
-    }
-
-    private static LeaseAuditEvent ToAuditEvent(LeaseResource resource, Holder holder, HolderRemoval removal, long zxid)
-    {
-        LeaseEndReason reason = removal.Reason switch
-        {
-            LeaseEventType.Expired when removal.IsAtMaxHold => LeaseEndReason.MaxHold,
-            LeaseEventType.Expired => LeaseEndReason.Expired,
-            LeaseEventType.Revoked => LeaseEndReason.Revoked,
-            _ => LeaseEndReason.Released,
-        };
-        return new LeaseAuditEvent(
-            resource.Kind.Folder,
-            resource.Name,
-            holder.Owner,
-            holder.Token,
-            reason,
-            DateTimeOffset.FromUnixTimeMilliseconds(holder.SinceMs),
-            zxid
-        );
     }
 
     /// <summary>
@@ -246,7 +161,4 @@ internal sealed class LeaseWriteBuilder(
         string notice = $"{GrantNotices.FolderOf(options.Root)}/{waiter.Node}";
         write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
-
-    /// <summary>The dropped waiters whose instances are not known to be dead.</summary>
-    private IEnumerable<Waiter> WaitersToNotify(LeaseDiff diff) => diff.DroppedWaiters.Where(waiter => !hints.IsGone(waiter.Session));
 }

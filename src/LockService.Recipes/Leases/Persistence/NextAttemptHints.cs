@@ -26,6 +26,9 @@ internal sealed class NextAttemptHints
 
     internal bool IsGone(string sessionOrWaiter) => _gone.ContainsKey(sessionOrWaiter);
 
+    /// <summary>Returns the waiters whose instances are not known to be dead.</summary>
+    internal IEnumerable<Waiter> WithoutGone(IEnumerable<Waiter> waiters) => waiters.Where(waiter => !IsGone(waiter.Session));
+
     internal void MarkGone(string sessionOrWaiter) => Note(_gone, sessionOrWaiter, true);
 
     internal LeaseBindings? BindingsOf(string lease) => _bound.GetValueOrDefault(lease);

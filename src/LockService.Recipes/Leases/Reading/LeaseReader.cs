@@ -33,15 +33,15 @@ internal sealed class LeaseReader(
     /// <summary>Reads the holders and waiters, after expiring any overdue lease. Linearizable.</summary>
     internal async Task<LeaseResourceState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
     {
-        LeaseDocumentReader reader = leaseStore.Of(resource.Kind);
-        LeaseDocument document = await reader.ReadAsync(resource.Name, cancellationToken);
+        LeaseRepository repository = leaseStore.Of(resource.Kind);
+        LeaseDocument document = await repository.ReadAsync(resource.Name, cancellationToken);
         LeaseResourceState state = await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
         if (!await overdue.TryExpireAsync(resource.HolderPaths(document), cancellationToken))
         {
             return state;
         }
 
-        document = await reader.ReadAsync(resource.Name, cancellationToken);
+        document = await repository.ReadAsync(resource.Name, cancellationToken);
         return await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
     }
 

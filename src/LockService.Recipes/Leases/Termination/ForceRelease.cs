@@ -66,7 +66,7 @@ internal sealed partial class ForceRelease(
     /// <summary>Reads the current holders and their leases. Discards the resource if its data is unreadable.</summary>
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, Deadline deadline)
     {
-        LeaseDocumentReader reader = leaseStore.Of(resource.Kind);
+        LeaseRepository repository = leaseStore.Of(resource.Kind);
         LeaseDocument document = await ReadOrDiscardAsync();
         Targets targets = await ReadLeasesAsync(resource, document, deadline);
         if (Array.TrueForAll(targets.Victims, victim => victim.Lease is not null))
@@ -80,7 +80,7 @@ internal sealed partial class ForceRelease(
         return await ReadLeasesAsync(resource, repaired, deadline);
 
         Task<LeaseDocument> ReadOrDiscardAsync() =>
-            reader.Documents.DiscardingUnreadableAsync(resource.Name, () => reader.ReadAsync(resource.Name, CancellationToken.None));
+            repository.Documents.DiscardingUnreadableAsync(resource.Name, () => repository.ReadAsync(resource.Name, CancellationToken.None));
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal sealed class WaiterMailboxes(CoordinationOptions options)
     {
         foreach (WaiterMailbox mailbox in _byNode.Values.Where(matches))
         {
-            mailbox.Post(WaiterNotification.Reconnected);
+            mailbox.Post(WaiterNotification.ResyncRequested);
         }
     }
 

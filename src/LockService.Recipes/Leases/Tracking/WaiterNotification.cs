@@ -9,5 +9,5 @@ internal enum WaiterNotification
     /// </summary>
     Dropped = 1,
     LivenessChanged = 2,
-    Reconnected = 4,
+    ResyncRequested = 4,
 }

@@ -6,4 +6,4 @@ namespace LockService.Recipes.Leases.Waiting;
 /// Returns the function that takes the place of <see cref="Acquirer.AcquireAsync"/> for locks that other programs also take directly on
 /// ZooKeeper, or null for other resources. That function creates the idempotency record later than the lease, so the record is read first.
 /// </summary>
-internal delegate Acquire? AcquireOverride(LeaseResource resource);
+internal delegate AcquireHandler? AcquireOverride(LeaseResource resource);

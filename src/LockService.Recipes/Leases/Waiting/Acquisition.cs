@@ -444,9 +444,9 @@ internal sealed class Acquisition(
             return WaiterEvent.Dropped;
         }
 
-        if (_mailbox.TryTake(WaiterNotification.Reconnected))
+        if (_mailbox.TryTake(WaiterNotification.ResyncRequested))
         {
-            return WaiterEvent.Reconnected;
+            return WaiterEvent.ResyncRequested;
         }
 
         if (request.RemainingWait(clock) <= TimeSpan.Zero)
@@ -475,9 +475,9 @@ internal sealed class Acquisition(
             return WaiterEvent.Stopping;
         }
 
-        if (_mailbox.TryTake(WaiterNotification.Reconnected))
+        if (_mailbox.TryTake(WaiterNotification.ResyncRequested))
         {
-            return WaiterEvent.Reconnected;
+            return WaiterEvent.ResyncRequested;
         }
 
         return retryWindowEnd.HasPassed(clock) ? WaiterEvent.TimedOut : null;

@@ -61,7 +61,7 @@ internal static class AdmissionRules
         if (IsNextAfterPauses(next, request.Node))
         {
             // A rejection would be false, because nothing holds the resource. Store further pauses, and decide again in the next write.
-            return (WaiterEvent.Undecided, document.ForceWrite());
+            return (WaiterEvent.Undecided, document.CopyAsChanged());
         }
 
         // A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then be removed, or it could be

@@ -53,7 +53,7 @@ internal static class WaiterStateMachine
             (WaiterState.Queued, WaiterEvent.Dropped) => CleanUp(WaiterResponse.Dropped, isRetryable),
             (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.PausingForDrain),
             (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Action: WaiterBackgroundAction.PublishLiveness),
-            (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Action: WaiterBackgroundAction.Resynchronize),
+            (WaiterState.Queued, WaiterEvent.ResyncRequested) => new(WaiterState.Queued, Action: WaiterBackgroundAction.Resynchronize),
             (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Action: WaiterBackgroundAction.CheckDocument),
 
             // A grant that commits before the withdrawal wins, although the wait has timed out.
@@ -81,7 +81,7 @@ internal static class WaiterStateMachine
                 WaiterState.CleaningUpRetryable
             ),
             (WaiterState.AwaitingRetry, WaiterEvent.Stopping) => new(WaiterState.Done),
-            (WaiterState.AwaitingRetry, WaiterEvent.Reconnected) => new(
+            (WaiterState.AwaitingRetry, WaiterEvent.ResyncRequested) => new(
                 WaiterState.AwaitingRetry,
                 Action: WaiterBackgroundAction.Resynchronize
             ),
@@ -198,8 +198,8 @@ internal enum WaiterEvent
     /// <summary>The client's host has stopped responding, or responds again. See <see cref="CallerLiveness"/>.</summary>
     LivenessChanged,
 
-    /// <summary>The ZooKeeper connection or session was lost and is back, so watch events may have been missed.</summary>
-    Reconnected,
+    /// <summary>The waiter may have missed a change, for example during a reconnect, and must read its document again.</summary>
+    ResyncRequested,
 
     /// <summary>The periodic check of the document is due.</summary>
     CheckDue,

@@ -186,7 +186,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         (WaiterEvent, Stored)[] granted = [(WaiterEvent.Granted, Stored.Holding)];
         (WaiterEvent, Stored)[] shared =
         [
-            (WaiterEvent.Reconnected, stored),
+            (WaiterEvent.ResyncRequested, stored),
             (WaiterEvent.TimedOut, stored),
             .. When(world.IsDraining, world.State == WaiterState.Queued ? WaiterEvent.Draining : WaiterEvent.Stopping, stored),
             .. When(holds, WaiterEvent.Granted, stored),

@@ -6,7 +6,7 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Persistence;
 
-/// <summary>Reads the resources of one kind, such as all locks.</summary>
+/// <summary>The documents of one kind of resource, such as all locks. Reads and writes both go through it.</summary>
 /// <remarks>
 /// <code>
 /// &lt;root&gt;/locks/&lt;name&gt;           holders and waiters (<see cref="LeaseDocument"/>); deleted when it is empty
@@ -18,7 +18,7 @@ namespace LockService.Recipes.Leases.Persistence;
 /// Invariant: a lease's znode exists exactly as long as the document lists the lease as a holder. Only a change made directly in ZooKeeper,
 /// or a fault of ZooKeeper, can break this, and <see cref="LeaseRepair"/> restores it.
 /// </remarks>
-internal sealed class LeaseDocumentReader(
+internal sealed class LeaseRepository(
     string root,
     LeaseKind kind,
     DocumentRepository<LeaseDocument?, bool> documents,

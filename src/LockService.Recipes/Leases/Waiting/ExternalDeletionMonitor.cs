@@ -16,7 +16,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// It watches the directory of each kind of lease, which a recursive delete removes after the documents in it. It also watches this
 /// instance's ephemeral znode, and replaces it if it is deleted: otherwise every later waiter of this instance would be dropped as dead.
 /// </remarks>
-internal sealed class DeletionWatcher : IAsyncDisposable
+internal sealed class ExternalDeletionMonitor : IAsyncDisposable
 {
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
@@ -34,7 +34,7 @@ internal sealed class DeletionWatcher : IAsyncDisposable
     /// <summary>The creation zxid of each directory at the last read; null if it did not exist.</summary>
     private long?[] _directories = [];
 
-    public DeletionWatcher(
+    public ExternalDeletionMonitor(
         SessionManager sessions,
         InstanceLiveness liveness,
         WaiterMailboxes mailboxes,

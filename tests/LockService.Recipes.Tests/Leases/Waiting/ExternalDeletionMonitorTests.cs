@@ -9,9 +9,9 @@ using Xunit;
 namespace LockService.Recipes.Tests.Leases.Waiting;
 
 /// <summary>
-/// Tests <see cref="DeletionWatcher"/> by deleting a part of the service's tree directly in ZooKeeper while clients wait.
+/// Tests <see cref="ExternalDeletionMonitor"/> by deleting a part of the service's tree directly in ZooKeeper while clients wait.
 /// </summary>
-public sealed class DeletionWatcherTests
+public sealed class ExternalDeletionMonitorTests
 {
     private static readonly AcquireOptions s_hold = new() { Owner = "holder", Ttl = TimeSpan.FromMinutes(10) };
     private static readonly AcquireOptions s_wait = new() { Owner = "waiter", Wait = TimeSpan.FromMinutes(1) };
