@@ -217,14 +217,14 @@ internal sealed partial class SessionLoop : ClientSession
 
         if (failure is not SilentRefusalException)
         {
-            _refusals.Reset();
+            _refusals.AddOtherFailure(server);
         }
         else if (Identity.Id != 0)
         {
-            bool isRefusedByAll = _refusals.Add(Identity.Timeout);
-            if (isRefusedByAll)
+            bool isPersistent = _refusals.Add(server, Identity.Timeout);
+            if (isPersistent)
             {
-                Log.RefusedByAll(_logger, Identity.Id, _reader.LastZxid, Identity.Timeout.TotalSeconds);
+                Log.SessionRejected(_logger, Identity.Id, _reader.LastZxid, Identity.Timeout.TotalSeconds);
             }
         }
     }
@@ -415,11 +415,12 @@ internal sealed partial class SessionLoop : ClientSession
         [LoggerMessage(
             5,
             LogLevel.Critical,
-            "Every ZooKeeper server has rejected session 0x{SessionId:x} without a response for {Seconds} s. Unless the ensemble has lost its quorum, "
-                + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a plain copy of its files. "
+            "ZooKeeper has rejected session 0x{SessionId:x} without a response for {Seconds} s. Unless the ensemble has lost its quorum, "
+                + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a plain copy of its files, "
+                + "or a server may have started with an empty disk. "
                 + "In that case do not just restart the service, because fencing tokens would go back. "
                 + "Stop all instances, then run `lockctl backup` on ZooKeeper's data and `lockctl restore` (docs/operations/backup-and-restore.md)"
         )]
-        internal static partial void RefusedByAll(ILogger logger, long sessionId, long zxid, double seconds);
+        internal static partial void SessionRejected(ILogger logger, long sessionId, long zxid, double seconds);
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
@@ -27,14 +29,24 @@ internal sealed class SilentRefusalDetector(TimeProvider clock)
     private const int CredentialsIgnored = 3;
 
     private long? _since;
+    private IPEndPoint? _server;
     private bool _raised;
     private int _ignored;
 
+    /// <summary>Ends the current series of silent rejections.</summary>
+    internal void Reset() => (_since, _server, _raised) = (null, null, false);
+
     /// <summary>
-    /// Ends the current series of silent rejections. Called when a connection attempt has any other result. That includes an unreachable
-    /// server: it may have up-to-date data, so the rejections by the other servers do not prove that writes were lost.
+    /// Records a failure of another kind, which ends the series only at the server that began it. Otherwise a server that is down would
+    /// hide that the others have formed a quorum with older data.
     /// </summary>
-    internal void Reset() => (_since, _raised) = (null, false);
+    internal void AddOtherFailure(IPEndPoint? server)
+    {
+        if (Equals(server, _server))
+        {
+            Reset();
+        }
+    }
 
     /// <summary>Resets the count of disconnects during authentication.</summary>
     internal void CredentialAccepted() => _ignored = 0;
@@ -45,8 +57,9 @@ internal sealed class SilentRefusalDetector(TimeProvider clock)
 
     /// <summary>Records that a server closed the connection instead of responding to the connect request.</summary>
     /// <returns>True, once per series, when the silent rejections have lasted for <paramref name="sessionTimeout"/>.</returns>
-    internal bool Add(TimeSpan sessionTimeout)
+    internal bool Add(IPEndPoint? server, TimeSpan sessionTimeout)
     {
+        _server ??= server;
         _since ??= clock.GetTimestamp();
         if (_raised || clock.GetElapsedTime(_since.Value) < sessionTimeout)
         {

@@ -15,7 +15,8 @@ namespace LockService.Store.Tests.Commit;
 public sealed class DataLossTests
 {
     internal static bool IsDataLoss(FakeLogRecord line) =>
-        line.Level == LogLevel.Error && line.Message.Contains("lost acknowledged writes", StringComparison.Ordinal);
+        line is { Level: LogLevel.Error, Id.Name: "DataLost" }
+        && line.Message.Contains("lost acknowledged writes", StringComparison.Ordinal);
 
     [Theory]
     [InlineData(false, false)]

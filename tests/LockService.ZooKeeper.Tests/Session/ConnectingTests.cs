@@ -177,12 +177,12 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Client_logs_a_critical_hint_about_a_restored_backup_when_all_servers_keep_closing_the_connection()
+    public async Task Client_logs_a_critical_hint_about_a_restored_backup_when_all_running_servers_keep_closing_the_connection()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         var log = new FakeLogger<ZooKeeperClient>();
         _ = proxy.ShortenNextTimeout(TimeSpan.FromSeconds(1), proxy.Refuse);
-        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy), log);
+        await using var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{proxy.Port},127.0.0.1:{FreePort.Next()}"), log);
         await Eventually.TrueAsync("the client has a session", () => client.SessionId != 0);
 
         proxy.Cut();

@@ -149,7 +149,7 @@ internal sealed class Cluster
         {
             OpenSession = session => new ZooKeeperClient(session, valid => Open(valid, machine, name, sessions)),
         };
-        var logs = new InstanceLog(name, _journal, bug => Caller.Report(bug));
+        var logs = new InstanceLog(name, _journal, bug => Caller.Report(bug)) { IsStoreDurable = true };
         Instances[place] = new ServiceInstance(machine, new CoordinationInstance(options, machine.Clock, logs), sessions);
         Started.Add(Instances[place]);
     }

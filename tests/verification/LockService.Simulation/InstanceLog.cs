@@ -11,6 +11,9 @@ namespace LockService.Simulation;
 /// </param>
 internal sealed class InstanceLog(string who, Journal? journal, Action<string> onBug) : ILoggerFactory, ILoggerProvider, ILogger
 {
+    /// <summary>Whether a report of lost writes is a bug too. It is not in a scenario, which may delete znodes on purpose.</summary>
+    internal bool IsStoreDurable { get; init; }
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public void AddProvider(ILoggerProvider provider) { }
@@ -29,7 +32,8 @@ internal sealed class InstanceLog(string who, Journal? journal, Action<string> o
     )
     {
         journal?.Write(who, $"logs {formatter(state, exception)}");
-        if (logLevel >= LogLevel.Error && exception is not null)
+        bool isFalseAlarm = IsStoreDurable && eventId.Name == "DataLost";
+        if (logLevel >= LogLevel.Error && (exception is not null || isFalseAlarm))
         {
             onBug($"{who} logs \"{formatter(state, exception)}\": {exception}");
         }

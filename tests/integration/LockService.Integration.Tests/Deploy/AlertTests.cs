@@ -125,7 +125,7 @@ public sealed class AlertTests : IAsyncLifetime
 
     private async Task DeleteSequenceZnodesAsync()
     {
-        await using ZooKeeperClient direct = await _store.ConnectAsync();
+        await using var direct = new ZooKeeperClient(PatientOptions.For(_store.ConnectString));
         foreach (string name in (await direct.GetChildrenAsync("/lockservice/commit"))!.Names)
         {
             await direct.DeleteAsync($"/lockservice/commit/{name}");
