@@ -18,6 +18,8 @@ internal sealed class DeployedSection(BenchmarkOptions options)
         using EtcdCluster cluster = await EtcdCluster.StartAsync();
         await using EtcdDeployment etcd = await EtcdDeployment.WithLeasePerClientAsync(cluster);
         await using EtcdDeployment etcdWithTtls = await EtcdDeployment.WithLeasePerLockAsync(cluster);
+        await using var etcdHttp = new EtcdHttpDeployment(cluster, await cluster.LeaderAsync(), reusesLeases: true);
+        await using var etcdHttpWithTtls = new EtcdHttpDeployment(cluster, await cluster.LeaderAsync(), reusesLeases: false);
         await using PostgresDeployment postgres = await PostgresDeployment.StartAsync();
         await using var service = new ServiceDeployment(Report.ThisBuild, leader.Port);
         await using var other = new ServiceDeployment(Report.OtherBuild, leader.Port);
@@ -34,7 +36,7 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             await WarmUpAsync(version, options.WarmUp / services.Count);
         }
 
-        Deployment[] systems = [.. services, etcd, etcdWithTtls, postgres];
+        Deployment[] systems = [.. services, etcdHttp, etcdHttpWithTtls, etcd, etcdWithTtls, postgres];
         (Table latency, Table throughput) = await new Comparison(options, systems).MeasureAsync(_rows);
         Table roundTrips = await CountRoundTripsAsync(services);
         if (await ensemble.LeaderAsync() != leader)

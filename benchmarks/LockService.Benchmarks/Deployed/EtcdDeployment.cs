@@ -32,7 +32,7 @@ internal sealed class EtcdDeployment : Deployment
     private readonly long[]? _leases;
 
     private EtcdDeployment(Uri leader, long[]? leases, bool hasZones)
-        : base($"etcd, a lease for each {(leases is null ? "lock" : "client")}", hasZones ? leader.Port : null)
+        : base($"etcd over gRPC, a lease for each {(leases is null ? "lock" : "client")}", hasZones ? leader.Port : null)
     {
         _leases = leases;
         IEnumerable<int> ports = hasZones ? Links.Select(link => link.Port) : [leader.Port];

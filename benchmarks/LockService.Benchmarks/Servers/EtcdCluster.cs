@@ -89,7 +89,8 @@ internal sealed class EtcdCluster : IDisposable
         return null;
     }
 
-    private async Task<JsonNode> PostAsync(Uri member, string path, string json)
+    /// <summary>Calls a member's JSON gateway.</summary>
+    internal async Task<JsonNode> PostAsync(Uri member, string path, string json)
     {
         using var request = new StringContent(json);
         using HttpResponseMessage response = await _http.PostAsync(new Uri(member, "/v3/" + path), request);
