@@ -1,7 +1,7 @@
 openapi: '3.1.1'
 info:
   title: LockService
-  description: "Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.\nIn Swagger UI, open a call and press **Execute**: the examples work as they are.\n\n<details><summary>Retries and conventions</summary>\n\n- **Retries.** Give each call its own random `Idempotency-Key`, and set a client timeout of about 10 s. After a timeout, a broken connection or a 5xx, send the same request with the same key again, for up to two minutes. It is applied once, and a request that waits for a lock keeps its queue position.\n- **Errors** are RFC 9457 problems with a stable `code`. After the service's 4xx or 503, that attempt was not applied. After a 504 or a proxy's error, the outcome is unknown until you retry.\n- **Durations** are integers in milliseconds, and timestamps are RFC 3339 in UTC.\n- **Unknown fields** in a request body are rejected, and `null` means the same as an omitted field.\n- **`YOUR_LEASE_ID`** in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.\n- **Tracing.** `X-Request-Id` is echoed, and `traceparent` is propagated.\n\n</details>"
+  description: "Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.\nIn Swagger UI, open a call and press **Execute**: the examples work as they are.\n\n<details><summary>Retries and conventions</summary>\n\n- **Retries.** Give each call its own random `Idempotency-Key`, and set a client timeout of about 10 s. After a timeout, a broken connection or a 5xx, send the same request with the same key again, for up to two minutes. It is applied once, and a request that waits for a lock keeps its queue position.\n- **Errors** are RFC 9457 problems with a stable `code`. After the service's 4xx or 503, that attempt was not applied. After a 504 or a proxy's error, the outcome is unknown until you retry.\n- **Durations** are integers in milliseconds, and timestamps are RFC 3339 in UTC.\n- **Names** of resources, candidates and members are up to 200 bytes of printable Unicode, without `*` or a leading dot. No segment between slashes is empty, `.` or `..`. Labels and keys, such as `owner`, must not contain control characters.\n- **Unknown fields** in a request body are rejected, and `null` means the same as an omitted field.\n- **`YOUR_LEASE_ID`** in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.\n- **Tracing.** `X-Request-Id` is echoed, and `traceparent` is propagated.\n\n</details>"
   contact:
     name: The LockService authors
   license:
@@ -2977,7 +2977,6 @@ paths:
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: worker-3
         - $ref: '#/components/parameters/Idempotency-Key'
@@ -3175,7 +3174,6 @@ paths:
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
         - name: leaseId
           in: query
@@ -3183,7 +3181,6 @@ paths:
           schema:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
         - $ref: '#/components/parameters/Idempotency-Key'
       requestBody:
@@ -4239,7 +4236,6 @@ components:
         queue:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The queue's name.
         leaseIds:
@@ -4249,7 +4245,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
       additionalProperties: false
       description: Acknowledges messages. The transaction fails if any of the leases has ended.
@@ -4281,7 +4276,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids returned by dequeue.
       additionalProperties: false
@@ -4316,7 +4310,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4332,7 +4325,6 @@ components:
         owner:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4368,7 +4360,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4397,7 +4388,6 @@ components:
         owner:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4469,7 +4459,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The lease id returned by join.
         partitions:
@@ -4547,7 +4536,6 @@ components:
         candidate:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: 'The candidate''s name. Names are not deduplicated: two campaigns with the same name are two candidates.'
         value:
@@ -4563,7 +4551,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4827,7 +4814,6 @@ components:
         key:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The key's name.
       additionalProperties: false
@@ -4906,7 +4892,6 @@ components:
         owner:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -4984,7 +4969,6 @@ components:
         queue:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The queue's name.
         body:
@@ -5015,14 +4999,12 @@ components:
         deduplicationKey:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
         groupId:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -5089,7 +5071,6 @@ components:
         deduplicationKey:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -5097,7 +5078,6 @@ components:
         groupId:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -5142,7 +5122,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids returned by dequeue.
         leaseMs:
@@ -5386,7 +5365,6 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The counter's name.
         by:
@@ -5511,7 +5489,6 @@ components:
         member:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: 'The member''s name. Give each process its own name, and keep the name across restarts.'
         data:
@@ -5804,7 +5781,6 @@ components:
         owner:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -6072,7 +6048,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids returned by dequeue.
         outcome:
@@ -6139,14 +6114,12 @@ components:
         deduplicationKey:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
         groupId:
           maxLength: 128
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -6495,7 +6468,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The lease id returned by campaign.
         value:
@@ -6511,7 +6483,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The loader's lease id. Publishing releases the lease.
         value:
@@ -6563,7 +6534,6 @@ components:
         key:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The key's name.
         value:
@@ -6571,7 +6541,6 @@ components:
         comment:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -6579,7 +6548,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -6903,7 +6871,6 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -6911,7 +6878,6 @@ components:
         config:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -6919,7 +6885,6 @@ components:
         lock:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -6978,7 +6943,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids. All kinds of lease are accepted except leases on queue messages.
       additionalProperties: false
@@ -6991,7 +6955,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The lease id that was returned when the lease was granted.
       additionalProperties: false
@@ -7044,7 +7007,6 @@ components:
           items:
             maxLength: 512
             minLength: 1
-            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
           description: The lease ids. All kinds of lease are accepted except leases on queue messages.
         ttlMs:
@@ -7065,7 +7027,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The lease id returned by join.
         ttlMs:
@@ -7088,7 +7049,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
           description: The lease id that was returned when the lease was granted.
         ttlMs:
@@ -7211,7 +7171,6 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
           description: The counter's name.
         value:
@@ -7473,7 +7432,6 @@ components:
         lease:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -7481,7 +7439,6 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -7507,7 +7464,6 @@ components:
         config:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -7517,7 +7473,6 @@ components:
         election:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
@@ -7680,7 +7635,6 @@ components:
         leaseId:
           maxLength: 512
           minLength: 1
-          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -8474,42 +8428,38 @@ components:
     name-in-locks:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: report
     Idempotency-Key:
       name: Idempotency-Key
       in: header
-      description: 'A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.'
+      description: 'A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.'
       schema:
-        pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")?$'
         type: string
         default: ''
     name-in-counters:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: invoices
     name-in-queues:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: emails
     prefix:
@@ -8518,7 +8468,6 @@ components:
       description: List only names that start with this prefix.
       schema:
         maxLength: 200
-        pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
         type: string
     limit:
       name: limit
@@ -8536,7 +8485,6 @@ components:
       description: 'The pagination cursor: the `next` value of the previous page.'
       schema:
         maxLength: 200
-        pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
         type: string
     delimiter:
       name: delimiter
@@ -8563,7 +8511,6 @@ components:
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
         type: string
     Last-Event-ID:
       name: Last-Event-ID
@@ -8579,7 +8526,6 @@ components:
       schema:
         maxLength: 512
         minLength: 1
-        pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
         type: string
       example: YOUR_LEASE_ID
     If-None-Match-to-read:
@@ -8621,67 +8567,61 @@ components:
     name-in-semaphores:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: licences
     name-in-elections:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: scheduler
     name-in-groups:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: workers
     name-in-configuration:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: app.shop
     name-in-once:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: prices
     name-in-rate-limits:
       name: name
       in: path
-      description: 'The resource''s name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.'
+      description: 'The resource''s name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.'
       required: true
       schema:
         maxLength: 200
         minLength: 1
-        pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
         type: string
       example: mail
     authenticate:

@@ -6,6 +6,8 @@ set -uo pipefail
 usage() {
   cat >&2 <<'END'
 Usage: tests/run.sh              the integration tier (Category=Integration)
+       tests/run.sh --part service|libraries|tools|verification
+                                 one part of that tier; docs/CONTRIBUTING.md says what each covers
        tests/run.sh --long       all tiers, including the exhaustive and load tests (Category=Long), and the libraries
                                  on current runtimes; needs micromamba, and takes hours
        tests/run.sh --deploy     image, Compose, Kubernetes, Debian package and rolling updates; needs root and micromamba
@@ -26,7 +28,18 @@ END
   exit 2
 }
 
+# part_of SUITE: every suite is in exactly one part. Each part is a job in .github/workflows/ci.yml.
+part_of() {
+  case $1 in
+    Client.Tests | Integration.Tests.Interop) echo libraries ;;
+    Cli.Tests | Integration.Tests.*) echo tools ;;
+    Verification.Tests.*) echo verification ;;
+    *) echo service ;;
+  esac
+}
+
 mode=integration
+part=
 minutes=20
 upgrade_from=
 simulation_arguments=()
@@ -36,12 +49,13 @@ esac
 while [[ $# -gt 0 ]]; do
   if [[ $1 == --store ]]; then
     [[ ${2:-} == zookeeper || ${2:-} == embedded ]] || usage
-  elif [[ $1 == --upgrade-from ]]; then
+  elif [[ $1 == --upgrade-from || $1 == --part ]]; then
     [[ -n ${2:-} ]] || usage
   elif [[ $1 != --controls ]]; then
     [[ ${2:-} =~ ^[0-9]+$ ]] || usage
   fi
   case "$mode $1" in
+    'integration --part') part=$2; shift ;;
     'faults --minutes') minutes=$2; shift ;;
     'faults --operations') export LOCKSERVICE_FAULT_OPERATIONS=$2; shift ;;
     'faults --store') export LOCKSERVICE_FAULT_STORE=$2; shift ;;
@@ -65,6 +79,22 @@ if [[ -n $upgrade_from ]]; then
 fi
 
 cd "$(dirname "$0")/.." || exit
+
+# A suite is a project directly in tests/, or one folder of the projects in integration/ and verification/. It is named by its namespace.
+# The slowest come first, so that both cores stay busy to the end.
+integration=Integration.Tests
+faults=Verification.Tests.Faults
+suites="$integration.Interop Api.Tests Cli.Tests $faults $integration.WebConsole ZooKeeper.Tests $integration.Deploy"
+for directory in tests/*.Tests/ tests/*/*.Tests/*/; do
+  name=${directory##*/LockService.}
+  name=${name%/}
+  [[ " $suites " == *" ${name/\//.} "* ]] || suites+=" ${name/\//.}"
+done
+if [[ -n $part ]]; then
+  suites=$(for suite in $suites; do [[ $(part_of "$suite") != "$part" ]] || printf '%s ' "$suite"; done)
+  [[ -n $suites ]] || usage
+fi
+
 reports=$PWD/artifacts/test-results
 results=$reports/$mode
 rm -rf "$results" "$reports"/{lockctl,faults,faults-embedded,kills,controls,simulation-controls,deploy}.txt
@@ -81,16 +111,6 @@ configuration=release
 solution_configuration=Release
 analyzers=false
 hang_timeout=2h
-# A suite is a project directly in tests/, or one folder of the projects in integration/ and verification/. It is named by its namespace.
-# The slowest come first, so that both cores stay busy to the end.
-integration=Integration.Tests
-faults=Verification.Tests.Faults
-suites="$integration.Interop Api.Tests Cli.Tests $faults $integration.WebConsole ZooKeeper.Tests $integration.Deploy"
-for directory in tests/*.Tests/ tests/*/*.Tests/*/; do
-  name=${directory##*/LockService.}
-  name=${name%/}
-  [[ " $suites " == *" ${name/\//.} "* ]] || suites+=" ${name/\//.}"
-done
 
 filter='Category!=Deploy'
 case $mode in

@@ -25,7 +25,7 @@ jobs:
       matrix:
         os: ${{ fromJSON(inputs.systems || '["ubuntu-latest", "macos-latest", "windows-latest"]') }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,9 +34,9 @@ jobs:
         with:
           dotnet-version: 10.0.x
       # macOS and Windows only warn until they have passed once. With continue-on-error on the job, the commit would still be marked as failed.
-      - run: dotnet test
+      - run: dotnet test -p:RunAnalyzers=true
         id: tests
-        timeout-minutes: 30
+        timeout-minutes: 60
         continue-on-error: ${{ runner.os != 'Linux' }}
       # On macOS, /bin/sh is bash 3.2 and the tools are BSD's, which the integration tier can only imitate.
       - name: Run the shell example
@@ -64,8 +64,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - run: dotnet tool restore
-      - run: dotnet csharpier check src tests benchmarks
+      - run: tests/format.sh --check
 
   # The only test with the official base images. tests/run.sh --deploy uses stand-ins.
   compose:
@@ -87,15 +86,21 @@ jobs:
         run: docker ps --all --quiet | xargs -r -n 1 docker logs --tail 200
 
   integration:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [service, libraries, tools, verification]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: .github/in-devcontainer.sh tests/run.sh
+      - run: .github/in-devcontainer.sh tests/run.sh --part "$PART"
+        env:
+          PART: ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: integration-test-results
+          name: test-results-${{ matrix.part }}
           path: artifacts/test-results

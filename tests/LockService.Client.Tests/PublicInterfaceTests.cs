@@ -49,25 +49,16 @@ public sealed class PublicInterfaceTests
     [Theory]
     [InlineData("LockService.Client")]
     [InlineData("LockService.Contracts")]
-    public async Task The_committed_interface_is_that_of_the_package(string package)
+    [Trait("Category", "GeneratedFile")]
+    public void The_committed_interface_is_that_of_the_package(string package)
     {
-        string snapshot = $"src/{package}/PublicInterface.txt";
-        string committed = Repository.File(snapshot);
         var options = new ApiGeneratorOptions
         {
             IncludeAssemblyAttributes = false,
             ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!, typeof(EnumeratorCancellationAttribute).FullName!],
         };
         string actual = Assembly.Load(package).GeneratePublicApi(options).ReplaceLineEndings("\n") + "\n";
-        if (Environment.GetEnvironmentVariable("UPDATE_PUBLIC_INTERFACE") == "1")
-        {
-            await File.WriteAllTextAsync(committed, actual);
-        }
-
-        Assert.True(
-            await File.ReadAllTextAsync(committed) == actual,
-            $"{snapshot} is stale: if the API change is intended, run this test with UPDATE_PUBLIC_INTERFACE=1 in the environment and commit the file."
-        );
+        GeneratedFile.Verify($"src/{package}/PublicInterface.txt", actual);
     }
 
     private static string[] PublicNamesIn(string library)

@@ -43,7 +43,7 @@ def main() -> int:
         elif not target.exists() or target.read_text("utf-8") != text:
             stale.append(target.name)
     if stale:
-        print(f"Out of date: {', '.join(stale)}. Run scripts/generate_sync.py.")
+        print(f"Out of date: {', '.join(stale)}. Run tests/regenerate.sh in the repository root.")
     return 1 if stale else 0
 
 

@@ -215,12 +215,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         return values.Count == 0 ? null : values[0];
     }
 
-    private static OpenApiSchema NewName() =>
-        new()
-        {
-            Type = JsonSchemaType.String,
-            MaxLength = ResourceNames.MaxLength,
-        };
+    private static OpenApiSchema NewName() => new() { Type = JsonSchemaType.String, MaxLength = ResourceNames.MaxLength };
 
     private static bool ReadDelimiter(IQueryCollection query, RequestErrors errors)
     {

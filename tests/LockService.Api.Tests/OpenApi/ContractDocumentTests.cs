@@ -13,38 +13,24 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     private static readonly string[] s_unlisted = ["/openapi.yaml", "/openapi.json", "/swagger/index.html"];
 
     [Fact]
-    public async Task Committed_OpenAPI_document_matches_the_generated_one()
-    {
-        string committed = Repository.File("openapi.yaml");
-        string generated = await GeneratedDocument.YamlAsync();
-        if (Environment.GetEnvironmentVariable("UPDATE_OPENAPI") == "1")
-        {
-            await File.WriteAllTextAsync(committed, generated);
-        }
-
-        Assert.True(
-            await File.ReadAllTextAsync(committed) == generated,
-            "openapi.yaml is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the file."
-        );
-    }
+    [Trait("Category", "GeneratedFile")]
+    public async Task Committed_OpenAPI_document_matches_the_generated_one() =>
+        GeneratedFile.Verify("openapi.yaml", await GeneratedDocument.YamlAsync());
 
     [Fact]
+    [Trait("Category", "GeneratedFile")]
     public async Task Committed_reference_pages_match_the_generated_ones()
     {
         string folder = Repository.File("docs/reference/api");
         IReadOnlyDictionary<string, string> pages = new ReferencePages(await GeneratedDocument.JsonAsync()).Write();
-        if (Environment.GetEnvironmentVariable("UPDATE_OPENAPI") == "1")
+        if (GeneratedFile.IsRegenerating)
         {
             Directory.Delete(folder, recursive: true);
             Directory.CreateDirectory(folder);
-            await Task.WhenAll(pages.Select(page => File.WriteAllTextAsync(Path.Combine(folder, page.Key), page.Value)));
         }
 
-        var committed = Directory.GetFiles(folder).ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
-        Assert.True(
-            committed.Count == pages.Count && pages.All(page => committed.GetValueOrDefault(page.Key) == page.Value),
-            "docs/reference/api is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files."
-        );
+        Assert.All(pages, page => GeneratedFile.Verify($"docs/reference/api/{page.Key}", page.Value));
+        Assert.True(Directory.GetFiles(folder).Length == pages.Count, "docs/reference/api has an obsolete page. Run tests/regenerate.sh.");
     }
 
     [Fact]

@@ -13,10 +13,11 @@ namespace LockService.Api.Tests.Settings;
 public sealed partial class SettingsPageTests
 {
     [Fact]
+    [Trait("Category", "GeneratedFile")]
     public void Settings_page_matches_the_options_classes()
     {
-        string file = Repository.File("docs/reference/settings.md");
-        string page = File.ReadAllText(file);
+        const string Path = "docs/reference/settings.md";
+        string page = File.ReadAllText(Repository.File(Path));
         Dictionary<string, SettingRule> rules = SettingsSetup.Properties.Select(Describe).ToDictionary(rule => rule.Name);
         Assert.Equal(
             rules.Keys.Order(StringComparer.Ordinal),
@@ -24,15 +25,7 @@ public sealed partial class SettingsPageTests
         );
 
         string made = Row().Replace(page, row => Write(rules[row.Groups["name"].Value], row.Groups["when"].Value));
-        if (Environment.GetEnvironmentVariable("UPDATE_SETTINGS") == "1")
-        {
-            File.WriteAllText(file, made);
-        }
-
-        Assert.True(
-            File.ReadAllText(file) == made,
-            "docs/reference/settings.md is stale: run this test with UPDATE_SETTINGS=1 in the environment and commit the file."
-        );
+        GeneratedFile.Verify(Path, made);
     }
 
     /// <summary>The image always sets a data directory, even if ZooKeeper is used.</summary>

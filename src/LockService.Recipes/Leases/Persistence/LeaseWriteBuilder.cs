@@ -16,7 +16,12 @@ namespace LockService.Recipes.Leases.Persistence;
 /// restarts at 0 when it is re-created, so the version check alone would accept a stale write (the ABA problem).
 /// <para>The class has no state, and is thread-safe.</para>
 /// </remarks>
-internal sealed class LeaseWriteBuilder(WaiterMailboxes mailboxes, NextAttemptHints hints, InstanceLifetime lifetime, CoordinationOptions options)
+internal sealed class LeaseWriteBuilder(
+    WaiterMailboxes mailboxes,
+    NextAttemptHints hints,
+    InstanceLifetime lifetime,
+    CoordinationOptions options
+)
 {
     /// <summary>
     /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop thousands, and the rest learn
@@ -97,7 +102,9 @@ internal sealed class LeaseWriteBuilder(WaiterMailboxes mailboxes, NextAttemptHi
             }
         }
 
-        foreach (Waiter waiter in hints.WithoutGone(diff.DroppedWaiters).Where(waiter => mailboxes.Find(waiter.Node) is null).Take(MaxNotices))
+        foreach (
+            Waiter waiter in hints.WithoutGone(diff.DroppedWaiters).Where(waiter => mailboxes.Find(waiter.Node) is null).Take(MaxNotices)
+        )
         {
             AddNotice(write, waiter);
         }

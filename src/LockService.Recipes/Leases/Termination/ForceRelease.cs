@@ -80,7 +80,9 @@ internal sealed partial class ForceRelease(
         return await ReadLeasesAsync(resource, repaired, deadline);
 
         Task<LeaseDocument> ReadOrDiscardAsync() =>
-            repository.Documents.DiscardingUnreadableAsync(resource.Name, () => repository.ReadAsync(resource.Name, CancellationToken.None));
+            repository.Documents.DiscardingUnreadableAsync(resource.Name, () =>
+                repository.ReadAsync(resource.Name, CancellationToken.None)
+            );
     }
 
     /// <summary>

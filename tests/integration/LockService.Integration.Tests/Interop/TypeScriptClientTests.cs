@@ -24,8 +24,11 @@ public sealed class TypeScriptClientTests
         await Tool.RunAsync("env", Tool.ServiceCommand, "node", "--test", "--test-force-exit", $"{Package}/test/dist/index.js");
     }
 
-    /// <summary><c>npm run contract</c> regenerates the types.</summary>
     [Fact]
-    public Task Generated_types_match_openapi_yaml() =>
-        Tool.RunPackageAsync("openapi-typescript", Repository.File("openapi.yaml"), "--output", $"{Package}/src/contract.ts", "--check");
+    public async Task Generated_types_match_openapi_yaml()
+    {
+        string generated = Path.Combine(AppContext.BaseDirectory, "contract.ts");
+        await Tool.RunPackageAsync("openapi-typescript", Repository.File("openapi.yaml"), "--output", generated);
+        GeneratedFile.Verify("clients/typescript/src/contract.ts", await File.ReadAllTextAsync(generated));
+    }
 }
