@@ -8,7 +8,7 @@ namespace LockService.Api.Tests.OpenApi;
 /// <summary>Generates the pages in docs/reference/api: one per OpenAPI tag, and an index of all operations.</summary>
 internal sealed partial class ReferencePages(JsonObject document)
 {
-    private const string Notice = "<!-- Generated from openapi.yaml by ContractDocumentTests. -->\n";
+    private const string Notice = "<!-- Generated from openapi.yaml by tests/regenerate.sh. -->\n";
 
     /// <summary>Errors that any request can return. Only the index lists them.</summary>
     private static readonly string[] s_general =
@@ -37,6 +37,9 @@ internal sealed partial class ReferencePages(JsonObject document)
 
     private readonly Dictionary<string, StringBuilder> _pages = [];
 
+    /// <summary>The descriptions of the parameters that most operations have. Only the index lists them.</summary>
+    private readonly List<string> _common = [];
+
     /// <summary>The types that the current page has referenced but not yet described.</summary>
     private readonly Queue<string> _toExplain = [];
 
@@ -48,7 +51,7 @@ internal sealed partial class ReferencePages(JsonObject document)
                 "Every operation with its fields, defaults, ranges and errors. The service also serves this reference as an [OpenAPI document](../../../openapi.yaml) at `/openapi.yaml`, and in Swagger UI at `/swagger`.\n\n"
             )
             .Append(
-                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected.\n"
+                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected. Labels and keys, such as `owner`, must not contain control characters.\n"
             )
             .Append($"- Any request can also fail with {string.Join(", ", s_general.Select(Link))}.\n");
         foreach (JsonObject tag in document["tags"]!.AsArray().Select(tag => tag!.AsObject()))
@@ -70,6 +73,7 @@ internal sealed partial class ReferencePages(JsonObject document)
             AddTypes(page);
         }
 
+        index.Append("\n## Common parameters\n").AppendJoin("", _common.Distinct());
         return _pages.ToDictionary(page => page.Key, page => page.Value.ToString());
     }
 
@@ -94,7 +98,7 @@ internal sealed partial class ReferencePages(JsonObject document)
                     (
                         $"`{parameter["name"]}` ({parameter["in"]})",
                         parameter["schema"]!.AsObject(),
-                        $"{parameter["description"]}",
+                        Describe(parameter),
                         parameter["required"] is not null
                     )
                 )
@@ -120,6 +124,17 @@ internal sealed partial class ReferencePages(JsonObject document)
         }
 
         AddResponses(page, operation["responses"]!.AsObject());
+    }
+
+    private string Describe(JsonObject parameter)
+    {
+        if ($"{parameter["in"]} {parameter["name"]}" is not ("path name" or "header Idempotency-Key"))
+        {
+            return $"{parameter["description"]}";
+        }
+
+        _common.Add($"- **`{parameter["name"]}`:** {parameter["description"]}\n");
+        return "See [common parameters](README.md#common-parameters).";
     }
 
     private void AddInputs(
