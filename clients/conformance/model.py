@@ -233,7 +233,13 @@ class Model:
         return Response(200, {"Content-Type": "application/json", "ETag": f'"{version}"'}, value)
 
     def _once_post(self, request: Request, key: str) -> Response:
-        return reply(key=key, role="reader", value=1, ageMs=0)  # Every value is cached.
+        if key != "uncached":
+            return reply(key=key, role="reader", value=1, ageMs=0)  # Every other value is cached.
+        return reply(key=key, role="loader", **json.loads(self._acquire(request, key, "not-loaded").body))
+
+    def _once_put(self, request: Request, key: str) -> Response:
+        self._leases_release(request)
+        return Response(204, {})
 
     def _rate_limits_take(self, request: Request, name: str) -> Response:
         self._taken[name] = taken = self._taken.get(name, 0) + 1
