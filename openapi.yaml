@@ -209,7 +209,7 @@ paths:
               schema:
                 $ref: '#/components/schemas/IncrementReply'
               example:
-                name: invoices
+                name: orders
                 value: 43
                 previous: 42
         '400':
@@ -294,7 +294,7 @@ paths:
       tags:
         - Queues
       summary: Dequeue messages
-      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue''s backoff. Retries alternate with first deliveries. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone because it may have crashed its consumers.'
+      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue''s backoff. Retries alternate with first deliveries of the same priority, and consumers at different instances take turns. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone because it may have crashed its consumers. That happens after its lease has expired twice in a row, or once if the next failure would make it a dead letter.'
       operationId: dequeueMessages
       parameters:
         - $ref: '#/components/parameters/name-in-queues'
@@ -546,7 +546,7 @@ paths:
       tags:
         - Locks
       summary: Force-release a lock
-      description: 'Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.'
+      description: 'Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged. A waiter that was granted the lock a moment earlier gets `store-unavailable` and can retry. If that waiter sent an `Idempotency-Key`, it gets `lease-lost` instead, and needs a new key.'
       operationId: forceReleaseLock
       parameters:
         - $ref: '#/components/parameters/name-in-locks'
@@ -613,7 +613,7 @@ paths:
       tags:
         - Locks
       summary: Get the wait-for graph and deadlocks
-      description: 'Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field.'
+      description: 'Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field. An owner that waits for its own lock is not reported.'
       operationId: getWaits
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -889,11 +889,11 @@ paths:
                 $ref: '#/components/schemas/CounterListReply'
               example:
                 items:
-                  - name: invoices
+                  - name: orders
                     value: 43
                     version: 4294967402
                     modifiedAt: '2026-01-31T09:15:00.000Z'
-                next: invoices
+                next: orders
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -949,7 +949,7 @@ paths:
               schema:
                 $ref: '#/components/schemas/CounterReply'
               example:
-                name: invoices
+                name: orders
                 value: 43
                 version: 4294967402
                 modifiedAt: '2026-01-31T09:15:00.000Z'
@@ -1005,7 +1005,7 @@ paths:
               schema:
                 $ref: '#/components/schemas/CounterReply'
               example:
-                name: invoices
+                name: orders
                 value: 43
                 version: 4294967402
                 modifiedAt: '2026-01-31T09:15:00.000Z'
@@ -4355,7 +4355,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.'
+          description: 'The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If renewals reach different instances, the lease can outlast the deadline by up to one TTL. If omitted, the lease can be renewed indefinitely.'
           format: int64
         leaseId:
           maxLength: 512
@@ -4582,7 +4582,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`.'
+          description: 'The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`. Later messages of its group can overtake it.'
           format: int64
       additionalProperties: false
       description: A request to change a message's delay or priority. At least one field is required.
@@ -5066,7 +5066,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended. If omitted, the message does not expire.'
+          description: 'The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended, and a nack then deletes the message. The time counts from the enqueue, and nothing restarts it. If omitted, the message does not expire.'
           format: int64
         deduplicationKey:
           maxLength: 128
@@ -5074,7 +5074,7 @@ components:
           type:
             - 'null'
             - string
-          description: 'If an earlier message had the same key, this message is dropped and the response has the earlier message''s id. The queue''s `deduplicate` setting determines how long keys are remembered.'
+          description: 'If an earlier message had the same key, this message is dropped and the response has the earlier message''s id. The queue''s `deduplicate` setting determines how long keys are remembered. A duplicate is a success even if the queue is full.'
         groupId:
           maxLength: 128
           minLength: 1
@@ -5455,7 +5455,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. If omitted, the increment sets no TTL.'
+          description: 'The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. The TTL pauses while the whole service is unavailable. If omitted, the increment sets no TTL.'
           format: int64
       additionalProperties: false
       description: A request to increment a counter. All fields are optional.
@@ -8451,7 +8451,7 @@ components:
         maxLength: 200
         minLength: 1
         type: string
-      example: invoices
+      example: orders
     name-in-queues:
       name: name
       in: path
@@ -8843,7 +8843,7 @@ components:
         type: /problems/counter-out-of-range
         title: The counter is out of range
         status: 409
-        detail: The result would be out of range. The counter 'invoices' remains at 1000000.
+        detail: The result would be out of range. The counter 'orders' remains at 1000000.
         code: counter-out-of-range
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         value: 1000000
@@ -8863,7 +8863,7 @@ components:
         type: /problems/not-found
         title: Not found
         status: 404
-        detail: The counter 'invoices' does not exist. The first increment creates it.
+        detail: The counter 'orders' does not exist. The first increment creates it.
         code: not-found
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     precondition-failed:
@@ -8872,7 +8872,7 @@ components:
         type: /problems/precondition-failed
         title: Precondition failed
         status: 412
-        detail: The counter 'invoices' does not meet the If-Match or If-None-Match condition. It was not changed.
+        detail: The counter 'orders' does not meet the If-Match or If-None-Match condition. It was not changed.
         code: precondition-failed
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     message-not-found:

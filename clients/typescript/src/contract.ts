@@ -115,7 +115,7 @@ export interface paths {
         put?: never;
         /**
          * Dequeue messages
-         * @description Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue's backoff. Retries alternate with first deliveries. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone because it may have crashed its consumers.
+         * @description Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) is retried after the queue's backoff. Retries alternate with first deliveries of the same priority, and consumers at different instances take turns. The response has fewer than `max` messages if their bodies exceed 4 MiB, or if a message is delivered alone because it may have crashed its consumers. That happens after its lease has expired twice in a row, or once if the next failure would make it a dead letter.
          */
         post: operations["dequeueMessages"];
         delete?: never;
@@ -200,7 +200,7 @@ export interface paths {
         post?: never;
         /**
          * Force-release a lock
-         * @description Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
+         * @description Revokes the leases of all current holders, and cancels a lock delay that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged. A waiter that was granted the lock a moment earlier gets `store-unavailable` and can retry. If that waiter sent an `Idempotency-Key`, it gets `lease-lost` instead, and needs a new key.
          */
         delete: operations["forceReleaseLock"];
         options?: never;
@@ -237,7 +237,7 @@ export interface paths {
         };
         /**
          * Get the wait-for graph and deadlocks
-         * @description Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field.
+         * @description Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field. An owner that waits for its own lock is not reported.
          */
         get: operations["getWaits"];
         put?: never;
@@ -1453,7 +1453,7 @@ export interface components {
             ttlMs?: null | number;
             /**
              * Format: int64
-             * @description The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.
+             * @description The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If renewals reach different instances, the lease can outlast the deadline by up to one TTL. If omitted, the lease can be renewed indefinitely.
              */
             maxHoldMs?: null | number;
             /** @description The id of a lease that you already hold on this lock. The service returns the same lease and fencing token, renewed for `ttlMs` but never shortened. There is no hold count: one release ends the lease. `mode` must match the lease, and the other fields are ignored. */
@@ -1581,7 +1581,7 @@ export interface components {
             delayMs?: null | number;
             /**
              * Format: int64
-             * @description The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`.
+             * @description The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`. Later messages of its group can overtake it.
              */
             priority?: null | number;
         };
@@ -1847,10 +1847,10 @@ export interface components {
             delayMs?: null | number;
             /**
              * Format: int64
-             * @description The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended. If omitted, the message does not expire.
+             * @description The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended, and a nack then deletes the message. The time counts from the enqueue, and nothing restarts it. If omitted, the message does not expire.
              */
             ttlMs?: null | number;
-            /** @description If an earlier message had the same key, this message is dropped and the response has the earlier message's id. The queue's `deduplicate` setting determines how long keys are remembered. */
+            /** @description If an earlier message had the same key, this message is dropped and the response has the earlier message's id. The queue's `deduplicate` setting determines how long keys are remembered. A duplicate is a success even if the queue is full. */
             deduplicationKey?: null | string;
             /** @description The message group. Messages in the same group are delivered one at a time, in order. Different groups are delivered in parallel. */
             groupId?: null | string;
@@ -2063,7 +2063,7 @@ export interface components {
             initial?: null | number;
             /**
              * Format: int64
-             * @description The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. If omitted, the increment sets no TTL.
+             * @description The time after which the counter expires, in milliseconds. It applies only if the counter has no TTL yet, so later increments do not postpone the expiry. The TTL pauses while the whole service is unavailable. If omitted, the increment sets no TTL.
              */
             ttlMs?: null | number;
         };
@@ -3877,19 +3877,19 @@ export interface components {
     };
     parameters: {
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example report
          */
         "name-in-locks": string;
-        /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+        /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
         "Idempotency-Key": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-         * @example invoices
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
+         * @example orders
          */
         "name-in-counters": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example emails
          */
         "name-in-queues": string;
@@ -3926,32 +3926,32 @@ export interface components {
         /** @description Delete even if there are active leases. */
         force: boolean;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example licences
          */
         "name-in-semaphores": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example scheduler
          */
         "name-in-elections": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example workers
          */
         "name-in-groups": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example app.shop
          */
         "name-in-configuration": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example prices
          */
         "name-in-once": string;
         /**
-         * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+         * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
          * @example mail
          */
         "name-in-rate-limits": string;
@@ -3979,12 +3979,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4049,12 +4049,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4112,12 +4112,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4159,13 +4159,13 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example invoices
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
+                 * @example orders
                  */
                 name: components["parameters"]["name-in-counters"];
             };
@@ -4194,7 +4194,7 @@ export interface operations {
                 content: {
                     /**
                      * @example {
-                     *       "name": "invoices",
+                     *       "name": "orders",
                      *       "value": 43,
                      *       "previous": 42
                      *     }
@@ -4219,12 +4219,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -4278,12 +4278,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -4348,12 +4348,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -4469,7 +4469,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4521,7 +4521,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4583,12 +4583,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4625,7 +4625,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example report
                  */
                 name: components["parameters"]["name-in-locks"];
@@ -4730,7 +4730,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
@@ -4789,7 +4789,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;
@@ -4992,13 +4992,13 @@ export interface operations {
                      * @example {
                      *       "items": [
                      *         {
-                     *           "name": "invoices",
+                     *           "name": "orders",
                      *           "value": 43,
                      *           "version": 4294967402,
                      *           "modifiedAt": "2026-01-31T09:15:00.000Z"
                      *         }
                      *       ],
-                     *       "next": "invoices"
+                     *       "next": "orders"
                      *     }
                      */
                     "application/json": components["schemas"]["CounterListReply"];
@@ -5030,8 +5030,8 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example invoices
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
+                 * @example orders
                  */
                 name: components["parameters"]["name-in-counters"];
             };
@@ -5048,7 +5048,7 @@ export interface operations {
                 content: {
                     /**
                      * @example {
-                     *       "name": "invoices",
+                     *       "name": "orders",
                      *       "value": 43,
                      *       "version": 4294967402,
                      *       "modifiedAt": "2026-01-31T09:15:00.000Z"
@@ -5085,13 +5085,13 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example invoices
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
+                 * @example orders
                  */
                 name: components["parameters"]["name-in-counters"];
             };
@@ -5119,7 +5119,7 @@ export interface operations {
                 content: {
                     /**
                      * @example {
-                     *       "name": "invoices",
+                     *       "name": "orders",
                      *       "value": 43,
                      *       "version": 4294967402,
                      *       "modifiedAt": "2026-01-31T09:15:00.000Z"
@@ -5153,13 +5153,13 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
-                 * @example invoices
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
+                 * @example orders
                  */
                 name: components["parameters"]["name-in-counters"];
             };
@@ -5262,7 +5262,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5329,12 +5329,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5410,12 +5410,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5449,12 +5449,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5508,12 +5508,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5569,12 +5569,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5632,12 +5632,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5697,7 +5697,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5748,7 +5748,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5810,7 +5810,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5872,12 +5872,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -5918,12 +5918,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -6005,12 +6005,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -6066,12 +6066,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example emails
                  */
                 name: components["parameters"]["name-in-queues"];
@@ -6130,7 +6130,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6205,12 +6205,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6294,12 +6294,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6333,12 +6333,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6405,12 +6405,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6468,12 +6468,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6590,7 +6590,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example licences
                  */
                 name: components["parameters"]["name-in-semaphores"];
@@ -6630,12 +6630,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -6702,12 +6702,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -6768,12 +6768,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -6838,12 +6838,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -6894,7 +6894,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -6945,12 +6945,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -7046,7 +7046,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example scheduler
                  */
                 name: components["parameters"]["name-in-elections"];
@@ -7086,12 +7086,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7156,12 +7156,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7225,12 +7225,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7273,12 +7273,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7364,7 +7364,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7421,12 +7421,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7524,7 +7524,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example workers
                  */
                 name: components["parameters"]["name-in-groups"];
@@ -7577,7 +7577,7 @@ export interface operations {
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example app.shop
                  */
                 name: components["parameters"]["name-in-configuration"];
@@ -7628,12 +7628,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example app.shop
                  */
                 name: components["parameters"]["name-in-configuration"];
@@ -7723,12 +7723,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example app.shop
                  */
                 name: components["parameters"]["name-in-configuration"];
@@ -7767,7 +7767,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example app.shop
                  */
                 name: components["parameters"]["name-in-configuration"];
@@ -7821,12 +7821,12 @@ export interface operations {
                 "If-Match"?: components["parameters"]["If-Match"];
                 /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: components["parameters"]["If-None-Match-to-write"];
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example app.shop
                  */
                 name: components["parameters"]["name-in-configuration"];
@@ -7945,12 +7945,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example prices
                  */
                 name: components["parameters"]["name-in-once"];
@@ -7999,12 +7999,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example prices
                  */
                 name: components["parameters"]["name-in-once"];
@@ -8066,12 +8066,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example prices
                  */
                 name: components["parameters"]["name-in-once"];
@@ -8104,12 +8104,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example prices
                  */
                 name: components["parameters"]["name-in-once"];
@@ -8168,12 +8168,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example prices
                  */
                 name: components["parameters"]["name-in-once"];
@@ -8216,12 +8216,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example mail
                  */
                 name: components["parameters"]["name-in-rate-limits"];
@@ -8281,12 +8281,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example mail
                  */
                 name: components["parameters"]["name-in-rate-limits"];
@@ -8335,7 +8335,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example mail
                  */
                 name: components["parameters"]["name-in-rate-limits"];
@@ -8380,12 +8380,12 @@ export interface operations {
                 reason?: components["parameters"]["reason"];
             };
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path: {
                 /**
-                 * @description The resource's name, such as `billing/report`. Swagger UI and generated clients encode it for you. Only in a hand-written URL is it `billing%2Freport`.
+                 * @description The resource's name, such as `billing.report`: up to 200 bytes of printable Unicode, without `*` or a leading dot. Prefer ASCII letters, digits, `-`, `_` and `.`. Other characters must be percent-encoded (`/` as `%2F`), which Swagger UI does, but some generated clients do not.
                  * @example mail
                  */
                 name: components["parameters"]["name-in-rate-limits"];
@@ -8471,7 +8471,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A unique value that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
+                /** @description A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost. */
                 "Idempotency-Key"?: components["parameters"]["Idempotency-Key"];
             };
             path?: never;

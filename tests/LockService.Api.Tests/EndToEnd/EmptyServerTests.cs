@@ -41,7 +41,9 @@ public sealed class EmptyServerTests
         if (staleServerWasLeader)
         {
             // The new quorum repeats the lost epoch with lower zxids, so it rejects the instance's session.
-            await Eventually.TrueAsync("the rejection is logged", () => service.Log.Contains("with an empty disk", StringComparison.Ordinal));
+            await Eventually.TrueAsync("the rejection is logged", () =>
+                service.Log.Contains("with an empty disk", StringComparison.Ordinal)
+            );
             return;
         }
 
@@ -51,13 +53,7 @@ public sealed class EmptyServerTests
 
         async Task<long> IncrementAsync()
         {
-            SettledReply settled = await caller.SettleAsync(
-                0,
-                "/v1/counters/c/increment",
-                new { },
-                $"{Guid.NewGuid()}",
-                timeout.Token
-            );
+            SettledReply settled = await caller.SettleAsync(0, "/v1/counters/c/increment", new { }, $"{Guid.NewGuid()}", timeout.Token);
             return settled.Reply!.Number("value");
         }
     }
