@@ -1,5 +1,3 @@
-using LockService.ZooKeeper.Session;
-
 namespace LockService.ZooKeeper;
 
 /// <summary>
@@ -37,7 +35,11 @@ public sealed class EnsemblePin
                         + "If the ensemble was reduced to one server on purpose, restart this process."
                 );
             case ServerMode.Unreachable or ServerMode.Unknown when _isPinned:
-                throw new SilentRefusalException(null, mayExpectTls: false);
+                // Unlike a rejected handshake, this says nothing about the age of the server's data.
+                throw new IOException(
+                    "The server closed the connection without a response: it is not serving, "
+                        + "or has too many connections from this host (maxClientCnxns)."
+                );
         }
     }
 }
