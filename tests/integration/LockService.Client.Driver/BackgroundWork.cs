@@ -6,7 +6,7 @@ namespace LockService.Client.Driver;
 internal sealed class BackgroundWork
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _wrapper = Task.CompletedTask;
 
     internal Task StartAsync(LockServiceClient client, string name, JsonObject step)
@@ -26,16 +26,20 @@ internal sealed class BackgroundWork
         }
     }
 
-    internal async Task FinishAsync()
+    internal async Task FinishAsync(bool isClosed)
     {
-        _finish.SetResult();
+        _finish.SetResult(isClosed);
         await _wrapper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task WorkAsync(CancellationToken stop)
     {
         _started.SetResult();
-        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _finish.Task;
+        bool isClosed = await _finish.Task;
+        if (isClosed)
+        {
+            // Closing must have asked the work to stop.
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

@@ -10,6 +10,7 @@ using LockService.Contracts.Preview.Transactions;
 // The driver for clients/conformance. It reads one JSON step per line from standard input, and prints one JSON result per line.
 LockServiceClient client = null!;
 WarningLog log = null!;
+bool isClosed = false;
 ConcurrentDictionary<string, LeaseHandle> held = [];
 ConcurrentQueue<LeaseHandle> handles = [];
 Dictionary<string, Task<JsonObject[]>> spawned = [];
@@ -53,6 +54,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
     switch ((string?)step["do"])
     {
         case "open":
+            isClosed = false;
             log = new WarningLog();
             client = new LockServiceClient(StepOptions.Client(step), log);
             return new() { ["lacks"] = new JsonArray("dequeue", "atLeast") };
@@ -60,13 +62,14 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
             // In .NET every lease has a scope, which ends when its handle is disposed.
             LeaseHandle[] open = [.. handles];
             handles.Clear();
+            isClosed = true;
             await Task.WhenAll([client.DisposeAsync().AsTask(), .. open.Select(handle => handle.DisposeAsync().AsTask())]);
             return [];
         case "start":
             await (started[name] = new BackgroundWork()).StartAsync(client, name, step);
             return [];
         case "finish":
-            await started[name].FinishAsync();
+            await started[name].FinishAsync(isClosed);
             return [];
         case "spawn":
             IEnumerable<int> numbers = Enumerable.Range(0, (int)step["count"]!);
