@@ -31,6 +31,9 @@ internal sealed class FakeService : HttpMessageHandler
         };
     }
 
+    /// <summary>Reads the body, as a real connection does. Only then does the client count the request as sent.</summary>
+    internal static void Receive(HttpRequestMessage request) => _ = request.Content?.CopyToAsync(Stream.Null);
+
     internal static async Task<HttpResponseMessage> HangAsync(CancellationToken cancellationToken)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);

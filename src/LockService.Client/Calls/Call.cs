@@ -49,6 +49,9 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>For a waiting call, the timestamp at which it entered the client's queues.</summary>
     internal long? CalledAt { get; init; }
 
+    /// <summary>Called whenever an attempt of a write begins to be sent. Until then, a cancelled call needs no withdrawal.</summary>
+    internal Action? OnSending { get; init; }
+
     /// <summary>An additional header, such as <c>If-Match</c>.</summary>
     internal (string Name, string Value)? Header { get; init; }
 

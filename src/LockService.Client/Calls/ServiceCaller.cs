@@ -507,6 +507,7 @@ internal sealed partial class ServiceCaller : IDisposable
         void OnSending()
         {
             hasStartedSending = true;
+            call.OnSending?.Invoke();
             timeout.Restart(maxSilence);
         }
     }

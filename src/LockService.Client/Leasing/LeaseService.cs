@@ -160,6 +160,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         bool isUnlimited = totalWait == Timeout.InfiniteTimeSpan;
         TimeSpan wait = totalWait;
         Call? lastCall = null;
+        bool wasSent = false;
         while (true)
         {
             CallResult result;
@@ -167,7 +168,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             {
                 result = await SendAsync().ConfigureAwait(false);
             }
-            catch (OperationCanceledException e) when (lastCall is not null && e is not CancelledInQueueException)
+            catch (OperationCanceledException e) when (lastCall is not null && wasSent && e is not CancelledInQueueException)
             {
                 StartCleanup(() => WithdrawAsync(lastCall, terms));
                 throw;
@@ -225,10 +226,12 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
         Call CreateCall(TimeSpan part)
         {
+            wasSent = false;
             lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part) with
             {
                 IsDuplicateHarmless = true,
                 CalledAt = start,
+                OnSending = () => wasSent = true,
             };
             return lastCall;
         }

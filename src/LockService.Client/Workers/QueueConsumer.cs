@@ -173,6 +173,8 @@ internal sealed partial class QueueConsumer(
     /// </summary>
     private async Task<IReadOnlyList<MessageReply>> PollAsync(Call call, CancellationToken cancellationToken)
     {
+        bool wasSent = false;
+        call = call with { OnSending = () => wasSent = true };
         try
         {
             CallResult result = await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false);
@@ -180,6 +182,11 @@ internal sealed partial class QueueConsumer(
         }
         catch (Exception e) when (MayHaveBeenInterrupted(e))
         {
+            if (!wasSent)
+            {
+                return [];
+            }
+
             CallResult? applied = await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false);
             return applied?.Read<DequeueReply>().Messages ?? [];
         }

@@ -19,6 +19,7 @@ public sealed class BackgroundTests
         {
             string path = request.RequestUri!.AbsolutePath;
             traces[path] = Activity.Current;
+            FakeService.Receive(request);
             if (path is "/v1/leases/renew" or "/v1/leases/revoked" || !giveUp.IsCancellationRequested)
             {
                 return FakeService.HangAsync(cancellationToken);

@@ -29,6 +29,7 @@ public sealed class WaitLimiterTests : IAsyncDisposable
                 return Task.FromResult(new HttpResponseMessage());
             }
 
+            FakeService.Receive(message);
             bool isTry = message.Headers.GetValues("Prefer").Single().EndsWith("wait=0", StringComparison.Ordinal);
             var request = new Request(name.TrimEnd('/'), message.Headers.GetValues("Idempotency-Key").Single(), isTry);
             _requests.Enqueue(request);
