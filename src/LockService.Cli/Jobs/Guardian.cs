@@ -21,7 +21,8 @@ namespace LockService.Cli.Jobs;
 /// equivalent, so the job is the process group there, and a process that leaves the group escapes.</item>
 /// <item>The whole job gets SIGTERM and later SIGKILL at the deadline, or when the socket closes because <c>lockctl</c> has died.</item>
 /// <item>After the main process has exited, the guardian waits for the <see cref="RemainingProcesses.Leftovers"/>. It stops them only
-/// if the command has failed or a termination signal has arrived, <see cref="LeftoverSeconds"/> later.</item>
+/// if the command has failed or a termination signal has arrived, <see cref="LeftoverSeconds"/> later. If the job
+/// <see cref="WasInterrupted"/>, its daemons count as leftovers.</item>
 /// <item>If only <see cref="RemainingProcesses.Daemons"/> remain, the guardian leaves them running, but only once <c>lockctl</c> has
 /// responded with <see cref="JobDeadline.Dismissal"/>. When one SIGKILL hits both <c>lockctl</c> and the command, the guardian can see
 /// the command exit before the socket closes, and the daemons would otherwise escape.</item>
@@ -73,6 +74,13 @@ internal sealed unsafe class Guardian
         SignalSet.Of([.. SignalDispatcher.Forwarded, Posix.Child, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput]);
 
     private bool SharesGroup => _group != Environment.ProcessId;
+
+    /// <summary>
+    /// Whether the command has exited, and a signal was involved. 124 is the exit code of <c>timeout</c>, and the others stand for SIGHUP,
+    /// SIGINT, SIGQUIT, SIGKILL and SIGTERM.
+    /// </summary>
+    private bool WasInterrupted =>
+        _exitCode is not null && (_terminationSignal != 0 || _exitCode is 124 or 129 or 130 or 131 or 137 or 143);
 
     /// <summary>
     /// Builds the argv of a guardian that communicates over the given socket. It has the command's size in bytes but not its words, so that
@@ -292,7 +300,10 @@ internal sealed unsafe class Guardian
         else if (JobDeadline.Now - _silentSince >= s_explainWaitAfter.TotalNanoseconds)
         {
             _silentSince = null;
-            PrintInBackground($"the command exited a minute ago. Keeping the lease and waiting for {DescribeSurvivors()}.");
+            PrintInBackground(
+                $"the command exited a minute ago. Keeping the lease and waiting for {DescribeSurvivors()}. "
+                    + "To leave a process running without the lease, start it with setsid."
+            );
         }
     }
 
@@ -310,7 +321,7 @@ internal sealed unsafe class Guardian
             return new(JobState.Ended, exitCode);
         }
 
-        string cause = exitCode == 0 ? "the job was interrupted" : "the command had failed";
+        string cause = WasInterrupted ? "the job was interrupted" : "the command had failed";
         ErrorOutput.Write($"stopped what was still running {LeftoverSeconds} s after {cause}: {string.Join(", ", _stopped)}.");
         return new(JobState.Ended, exitCode == 0 ? ExitCodes.Signal + _terminationSignal : exitCode);
     }
@@ -373,14 +384,24 @@ internal sealed unsafe class Guardian
         List<ProcessEntry> processes = ProcessTree.Descendants(Environment.ProcessId);
         int? zombie = Posix.FindZombie();
         bool isComplete = processes.Count > 0 && zombie is null;
-        return isComplete && processes.TrueForAll(IsDaemon) ? RemainingProcesses.Daemons : RemainingProcesses.Leftovers;
+        return isComplete && processes.TrueForAll(MayOutliveJob) ? RemainingProcesses.Daemons : RemainingProcesses.Leftovers;
     }
 
     private bool IsDaemon(ProcessEntry process) => process.Id != _main && process.Session != _session;
 
-    /// <summary>Lists the processes that must exit before the guardian does. They include the daemons only if the lease is lost.</summary>
+    /// <summary>
+    /// <c>su -c</c> runs its command in a new session, and exits without the command's children when it is interrupted. They look like
+    /// daemons, but would continue the job's work without the lease. So an interrupted job leaves only the daemons that the guardian cannot
+    /// stop, which would otherwise keep the lease indefinitely.
+    /// </summary>
+    private bool MayOutliveJob(ProcessEntry process) => IsDaemon(process) && (!WasInterrupted || IsBeyondReach(process));
+
+    private static bool IsBeyondReach(ProcessEntry process) =>
+        Posix.Signal(process.Id, 0) != 0 && Marshal.GetLastPInvokeError() == Posix.NotPermitted;
+
+    /// <summary>Lists the processes that must exit before the guardian does. If the lease is lost, that is all of them.</summary>
     private List<ProcessEntry> FindSurvivors() =>
-        ProcessTree.Descendants(Environment.ProcessId).FindAll(process => _isLost || !IsDaemon(process));
+        ProcessTree.Descendants(Environment.ProcessId).FindAll(process => _isLost || !MayOutliveJob(process));
 
     /// <summary>
     /// Waits for a deadline from <c>lockctl</c>, a signal, or the given time. Deadlines pile up in the socket while this process starts or

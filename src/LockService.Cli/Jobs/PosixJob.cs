@@ -181,14 +181,33 @@ internal sealed class PosixJob(Job job, SignalDispatcher? signals)
         source.ForwardTo(relay.Forward);
         GuardianReport? report = await SuperviseAsync(relay);
 
-        // A signal to the group can end the job before this process has run its own handler. Wait until the handler has run, or the
-        // signal has proved to be a stray one. A job that has lost its guardian must be killed without delay.
-        while (report?.Result.State != JobState.Running && SignalDispatcher.Received is null && relay.Witnessed != default)
+        // A job that has lost its guardian must be killed without delay.
+        if (report?.Result.State != JobState.Running)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
+            await WaitForSignalHandlerAsync(relay);
         }
 
         return report;
+    }
+
+    /// <summary>
+    /// A signal to the group can end the job before this process has run its own handler. Waits until the handler has run, or the signal
+    /// has proved to be a stray one.
+    /// </summary>
+    private static async Task WaitForSignalHandlerAsync(SignalRelay? relay)
+    {
+        while (relay is not null && SignalDispatcher.Received is null && relay.Witnessed != default)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
+        }
+    }
+
+    private void SendReceivedSignalToGuardian()
+    {
+        if (signals is not null && SignalDispatcher.Received is { } signal)
+        {
+            Posix.Signal(_guardian, signal);
+        }
     }
 
     private async Task<GuardianReport?> RunInOwnGroupAsync()
@@ -224,11 +243,7 @@ internal sealed class PosixJob(Job job, SignalDispatcher? signals)
     /// <summary>Sends deadlines until the guardian exits, and returns its last report. The first deadline starts the job.</summary>
     private async Task<GuardianReport?> SuperviseAsync(SignalRelay? relay)
     {
-        if (signals is not null && SignalDispatcher.Received is { } early)
-        {
-            Posix.Signal(_guardian, early);
-        }
-
+        SendReceivedSignalToGuardian();
         using var socket = new Socket(new SafeSocketHandle(_channel, ownsHandle: true));
         await SendAsync(socket, _command);
         Task<GuardianReport?> ended = HandleReportsAsync(socket, relay);
@@ -278,6 +293,9 @@ internal sealed class PosixJob(Job job, SignalDispatcher? signals)
                 }
                 else if (last is { Remaining: RemainingProcesses.Daemons, Result.State: JobState.Running } && job.Lease.IsHeld)
                 {
+                    // The dismissal must not overtake a signal in the relay, or the daemons of an interrupted job would escape.
+                    await WaitForSignalHandlerAsync(relay);
+                    SendReceivedSignalToGuardian();
                     await SendAsync(socket, MemoryMarshal.AsBytes([JobDeadline.Dismissal]).ToArray());
                 }
             }

@@ -49,7 +49,28 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
 
         string[] results = await Task.WhenAll(RunAsync(Script), RunAsync($"{GroupOnly}\n{Script}"));
 
-        Assert.Equal([$"{Stopped} perl.\nexit 143\ndaemon runs", $"{Stopped} its process group.\nexit 143\ndaemon runs"], results);
+        Assert.Equal([$"{Stopped} perl, sleep.\nexit 143", $"{Stopped} its process group.\nexit 143\ndaemon runs"], results);
+    }
+
+    /// <summary>Like <c>su -c</c>, the command runs its work in a new session, and exits without it.</summary>
+    [Fact]
+    public async Task Daemon_of_an_interrupted_command_is_stopped_before_the_lease_ends()
+    {
+        const string Setup = """
+            echo 'trap "exit $1" TERM; settle; job 0 true; : > ready; sleep 1000 & wait' > su
+            """;
+        int[] interruptions = [124, 129, 130, 131, 137, 143];
+        (string Script, int ExitCode)[] cases =
+        [
+            .. interruptions.Select(code => ($"lockctl run $NAME -- job {code} true", code)),
+            ("lockctl run $NAME -- sh su 0 & await ready; kill $!; wait $!", 143),
+            // A signal to the group ends the command before the guardian learns of it.
+            ("setsid lockctl run $NAME -- sh su 1 & await ready; kill -- -$!; wait $!", 1),
+        ];
+
+        string[] results = await Task.WhenAll(cases.Select(test => RunAsync($"{Setup}\n({test.Script}) 2> log; check $?")));
+
+        Assert.Equal(cases.Select(test => $"status 0\nexit {test.ExitCode}"), results);
     }
 
     /// <summary>The leftover first works for a second, because a signal that coincides with the command's exit counts as handled by it.</summary>
@@ -59,12 +80,12 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
     [InlineData(GroupOnly, "$!")]
     public async Task Job_whose_leftover_dies_of_a_signal_fails_although_the_command_exited_with_0(string setup, string target) =>
         Assert.Equal(
-            "status 0\nexit 143\ndaemon runs",
+            "status 0\nexit 143",
             await RunAsync(
                 $"""
                 {setup}
                 setsid lockctl run $NAME -- job 0 sh -c 'for i in $(seq 20); do sleep 0.05; done; : > ready; exec sleep 1000' 2>&1 &
-                await ready; kill -- {target}; wait $!; check $?
+                await ready; kill $(< daemon.pid); kill -- {target}; wait $!; check $?
                 """
             )
         );
@@ -108,8 +129,10 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
         Assert.All(results, result => Assert.Equal("status 0\nexit 124", result));
     }
 
-    [Fact]
-    public async Task Daemon_of_another_user_does_not_keep_the_lease()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(143)]
+    public async Task Daemon_of_another_user_does_not_keep_the_lease(int exitCode)
     {
         // As after "sudo gpg", lockctl may not signal the daemon. Closing the input ends it.
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "Only root can start a process as another user.");
@@ -117,7 +140,8 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
             $"LOCKSERVICE_URL={service.Address}",
             .. "setpriv --bounding-set=-all,+setuid --inh-caps=-all".Split(' '),
             Lockctl.Path,
-            .. "run agent -- setpriv --reuid=65534 setsid -f cat".Split(' '),
+            .. "run agent -- setpriv --reuid=65534 sh -c".Split(' '),
+            $"setsid -f cat; exit {exitCode}",
         ]);
         start.RedirectStandardInput = true;
         using Process lockctl = Process.Start(start)!;
@@ -125,7 +149,7 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
 
         await Eventually.CompletesAsync("lockctl exits", lockctl.WaitForExitAsync());
 
-        Assert.Equal(0, lockctl.ExitCode);
+        Assert.Equal(exitCode, lockctl.ExitCode);
         await input.WriteLineAsync("alive");
         Assert.Equal("alive", await Eventually.CompletesAsync("the daemon responds", lockctl.StandardOutput.ReadLineAsync()));
     }
@@ -171,7 +195,9 @@ public sealed class LeftoverTests(ServiceFixture service) : IClassFixture<Servic
             )
         );
 
-        const string Explanation = "lockctl: the command exited a minute ago. Keeping the lease and waiting for sleep (pid N).";
+        const string Explanation =
+            "lockctl: the command exited a minute ago. Keeping the lease and waiting for sleep (pid N). "
+            + "To leave a process running without the lease, start it with setsid.";
         Assert.Equal([$"status 0\nexit 0\ndaemon runs\n{Explanation}", "status 0"], results);
     }
 
