@@ -110,6 +110,7 @@ nav:
           - Transactions: reference/api/transactions.md
           - Service: reference/api/service.md
       - Settings: reference/settings.md
+      - lockctl: reference/lockctl.md
       - Limits and quotas: reference/limits.md
       - Resource names: reference/names.md
       - Versions: reference/versions.md

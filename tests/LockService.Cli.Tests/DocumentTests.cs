@@ -42,6 +42,6 @@ public sealed partial class DocumentTests : IAsyncLifetime
     /// <summary>Removes the values that differ between runs.</summary>
     private static string Normalize(string text) => Changing().Replace(text, "");
 
-    [GeneratedRegex("""(?<=token |"version":)\d+|(?<="modifiedAt":")[^"]+""")]
+    [GeneratedRegex(@"(?<=token )\d+")]
     private static partial Regex Changing();
 }

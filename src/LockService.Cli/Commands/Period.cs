@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LockService.Cli.Commands;
 
-/// <summary>The period of <c>--once-per</c>. Scripts derive the same names with <c>date</c>, as docs/guides/lockctl.md shows.</summary>
+/// <summary>The period of <c>--once-per</c>. Scripts derive the same names with <c>date</c>, as docs/reference/lockctl.md shows.</summary>
 internal sealed class Period
 {
     internal const string Choices = "1d, 7d (a calendar week), 30d or 31d (a calendar month), or a time that divides a day, such as 15m";

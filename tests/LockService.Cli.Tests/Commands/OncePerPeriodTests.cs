@@ -46,10 +46,10 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     }
 
     [Fact]
-    public async Task Shell_commands_in_the_guide_name_the_same_periods_as_lockctl()
+    public async Task Shell_commands_in_the_reference_name_the_same_periods_as_lockctl()
     {
-        string guide = await File.ReadAllTextAsync(Repository.File("docs/guides/lockctl.md"));
-        MatchCollection rows = Regex.Matches(guide, @"^\| `(\d+[dhm])`.*\| `(.*date.*)` \|$", RegexOptions.Multiline);
+        string page = await File.ReadAllTextAsync(Repository.File("docs/reference/lockctl.md"));
+        MatchCollection rows = Regex.Matches(page, @"^\| `(\d+[dhm])`.*\| `(.*date.*)` \|$", RegexOptions.Multiline);
 
         Assert.Equal(6, rows.Count);
         foreach (Match row in rows)
