@@ -182,7 +182,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         var log = new FakeLogger<ZooKeeperClient>();
         _ = proxy.ShortenNextTimeout(TimeSpan.FromSeconds(1), proxy.Refuse);
-        await using var client = new ZooKeeperClient(PatientOptions.For($"127.0.0.1:{proxy.Port},127.0.0.1:{FreePort.Next()}"), log);
+        await using var client = new ZooKeeperClient(PatientOptions.For($"{proxy.ConnectString},127.0.0.1:{FreePort.Next()}"), log);
         await Eventually.TrueAsync("the client has a session", () => client.SessionId != 0);
 
         proxy.Cut();
