@@ -24,6 +24,7 @@ leases: dict[str, Any] = {}
 workers: dict[str, tuple[threading.Event, asyncio.Task[None]]] = {}
 spawned: dict[str, list[asyncio.Future[Any]]] = {}
 consumers: list[asyncio.Future[Any]] = []
+closed: set[object] = set()
 thread_starter = ThreadPoolExecutor(1)
 """Starting thousands of threads can take a minute, but ``spawn`` must return at once."""
 sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
@@ -67,6 +68,7 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
     times = options(step, "ttlMs", "waitMs")
     match step["do"]:
         case "close":
+            closed.add(client)
             await result(client.close())
         case "lock" | "semaphore":
             handle = getattr(client, step["do"])(name, **times, **options(step, "mode", "permits"))
@@ -157,14 +159,18 @@ async def start(client: Any, under: str, name: str, times: dict[str, Any]) -> No
 
     def work(lease: Any, *_: object) -> None:
         started.set()
-        lease.lost.wait()
         may_finish.wait()
+        if client in closed:
+            lease.lost.wait()
 
     async def work_async(_: object) -> None:
         started.set()
+        finished = asyncio.create_task(asyncio.to_thread(may_finish.wait))
         with contextlib.suppress(asyncio.CancelledError):
-            await asyncio.Event().wait()
-        await asyncio.to_thread(may_finish.wait)
+            await asyncio.shield(finished)
+            if client in closed:
+                await asyncio.Event().wait()
+        await finished
 
     def run() -> None:
         if under == "campaign":
