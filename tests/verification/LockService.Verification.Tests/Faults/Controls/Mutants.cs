@@ -87,7 +87,7 @@ internal static class Mutants
             Edits =
             [
                 new(
-                    LeaseWriteBuilder,
+                    Recipes + "Leases/Persistence/LeaseCommitHandler.cs",
                     "mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid),",
                     "mailbox.PostGrant(new RecordWithToken(grant.Lease, written.Zxid - 1),"
                 ),
