@@ -5,6 +5,7 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import logging
+import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
@@ -25,6 +26,8 @@ _log = logging.getLogger("lockservice")
 _MAX_LEASES_PER_REQUEST = 1000
 MAX_MESSAGES_PER_REQUEST = 100
 _MAX_CLEANUP_THREADS = 32
+_MAX_UNDO_DELAY = 110.0
+"""The service keeps an idempotency key for two minutes, so a later undo could not find its lease."""
 _UNDO_TIMEOUT = 10.0
 """Limits how long undoing an abandoned request can delay the program's exit.
 
@@ -53,6 +56,7 @@ class LeaseManager:
         self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
+        self._drops_undos_at = math.inf
         self._work: dict[LeaseState, object] = {}
         """The leases of running blocks, each with its thread or task."""
         self._messages: set[LeaseState] = set()
@@ -131,7 +135,7 @@ class LeaseManager:
             if "leaseId" in (grant := response.json()):
                 self._release([LeaseState.from_grant(grant, response.sent_at, request.path)])
 
-        self._in_background(undo, self._undo_executor)
+        self._queue_undo(undo)
 
     def undo_dequeue(self, queue_path: str, request: Request) -> None:
         """Returns the messages that an abandoned dequeue may have received."""
@@ -140,7 +144,17 @@ class LeaseManager:
             messages = self._transport.send(request.as_try(), timeout=self._undo_timeout).json()["messages"]
             self._return_messages(queue_path, [message["leaseId"] for message in messages], "released")
 
-        self._in_background(undo, self._undo_executor)
+        self._queue_undo(undo)
+
+    def _queue_undo(self, undo: Callable[[], None]) -> None:
+        """The program cannot exit before the queue is empty, so a backlog from an outage must expire."""
+        expires_at = now() + _MAX_UNDO_DELAY
+
+        def undo_unless_expired() -> None:
+            if now() < min(expires_at, self._drops_undos_at):
+                undo()
+
+        self._in_background(undo_unless_expired, self._undo_executor)
 
     def return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
         """Makes messages available again without a backoff, in the background."""
@@ -176,6 +190,7 @@ class LeaseManager:
         """
         if not self.is_closed:
             self.is_closed = True
+            self._drops_undos_at = now() + _UNDO_TIMEOUT
             work = self._work.copy()
             for lease in {*self._renewer.leases, *work}:
                 lease.stop_work()
