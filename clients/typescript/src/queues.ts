@@ -1,9 +1,10 @@
 import { checkOptions } from "./arguments.js";
 import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, undoDequeue } from "./consumer.js";
-import type { Schemas } from "./errors.js";
+import { LeaseLost, type Schemas } from "./errors.js";
 import { CALL, checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { clientProblem } from "./problems.js";
 import { type AuditOptions, type CallOptions, pathSegment, readJson, resourcePath, signalAndQuery } from "./request.js";
 import type { Requester } from "./requester.js";
 import type { RunningConsumers } from "./running-consumers.js";
@@ -100,21 +101,25 @@ export class Queues {
     return readMessages<T>(response);
   }
 
-  /** Acknowledges messages, which deletes them. `lost` in the result lists the leases that had already expired. */
-  async ack(name: string, leaseIds: string[], options: CallOptions = {}): Promise<Schemas["AckReply"]> {
-    return this.#settle(name, "ack", { leaseIds, ...checkFields(options, CALL) }, { acked: leaseIds.length, lost: [] });
+  /**
+   * Acknowledges 1 to 100 messages, which deletes them.
+   * @throws LeaseLost if the lease of any message had ended. The other messages are still deleted.
+   */
+  async ack(name: string, leaseIds: string[], options: CallOptions = {}): Promise<void> {
+    return this.#settle(name, "ack", { leaseIds, ...checkFields(options, CALL) });
   }
 
   /**
    * Returns messages to the queue. They are redelivered after `delayMs`, or else after the queue's backoff. With the `outcome` `released`,
    * the delivery does not count and there is no backoff. With `rejected`, the messages become dead letters at once.
+   * @throws LeaseLost if the lease of any message had ended. The other messages are still returned.
    */
   async nack(
     name: string,
     leaseIds: string[],
     options: Partial<Omit<Schemas["NackRequest"], "leaseIds">> & CallOptions = {},
-  ): Promise<Schemas["NackReply"]> {
-    return this.#settle(name, "nack", { leaseIds, ...checkFields(options, NACK) }, { nacked: leaseIds.length, lost: [] });
+  ): Promise<void> {
+    return this.#settle(name, "nack", { leaseIds, ...checkFields(options, NACK) });
   }
 
   /** Restarts the leases of dequeued messages. */
@@ -199,21 +204,20 @@ export class Queues {
   }
 
   /** After an attempt with an unknown outcome, a lost lease may only mean that this attempt ended it, so the result is `allSettled`. */
-  #settle<T extends { lost: string[] }>(
-    name: string,
-    operation: "ack" | "nack",
-    { signal, ...body }: { leaseIds: string[] } & CallOptions,
-    allSettled: T,
-  ): Promise<T> {
+  async #settle(name: string, operation: "ack" | "nack", { signal, ...body }: { leaseIds: string[] } & CallOptions): Promise<void> {
     const path = resourcePath("queues", name, operation);
     // If a handler settles its own message, the consumer must not do so again.
     const handled = body.leaseIds.flatMap((leaseId) => this.#leases.handlers.find(leaseId) ?? []);
-    return this.#leases.withPendingRelease(handled, signal, async () => {
+    const lostCount = await this.#leases.withPendingRelease(handled, signal, async () => {
       const response = await this.#requester.send({ method: "POST", path, body, signal, endsLeases: true });
-      const reply = response.mayBeDuplicate ? allSettled : readJson<T>(response);
-      handled.filter((lease) => !reply.lost.includes(lease.leaseId)).forEach((lease) => this.#leases.forget(lease));
-      return reply;
+      const lost = response.mayBeDuplicate ? [] : readJson<{ lost: string[] }>(response).lost;
+      handled.filter((lease) => !lost.includes(lease.leaseId)).forEach((lease) => this.#leases.forget(lease));
+      return lost.length;
     });
+    if (lostCount > 0) {
+      const detail = `The leases of ${lostCount} of ${body.leaseIds.length} messages of queues/${name} had already ended.`;
+      throw new LeaseLost(clientProblem("lease-lost", detail, 410));
+    }
   }
 
   #post<T>(name: string, operation: string, body: object | undefined, options: AuditOptions): Promise<T> {

@@ -97,12 +97,13 @@ export function testCalls(): void {
     await assert.rejects(new Client({ fetch: script(networkError).fetch, retryTimeoutMs: 300 }).counters.get("n"), Unavailable);
   });
 
-  test("after an unknown outcome, lost leases count as acknowledged or returned", async () => {
+  test("ack and nack throw for any lost lease of a batch, except after an unknown outcome", async () => {
     const queues = (...responses: (() => Response)[]) => new Client({ fetch: script(...responses).fetch }).queues;
     const partly = () => Response.json({ acked: 1, lost: ["b"] });
-    assert.deepEqual(await queues(networkError, partly).ack("n", ["a", "b"]), { acked: 2, lost: [] });
-    assert.deepEqual(await queues(problem(503, "draining"), partly).ack("n", ["a", "b"]), { acked: 1, lost: ["b"] });
-    assert.deepEqual(await queues(networkError, problem(410, "lease-lost")).nack("n", ["a"]), { nacked: 1, lost: [] });
+    await assert.rejects(queues(partly).nack("n", ["a", "b"]), LeaseLost);
+    await assert.rejects(queues(problem(503, "draining"), partly).ack("n", ["a", "b"]), LeaseLost);
+    await queues(networkError, partly).ack("n", ["a", "b"]);
+    await queues(networkError, problem(410, "lease-lost")).nack("n", ["a"]);
   });
 
   test("after an unknown outcome, a 410 still means that a once value was not published", async () => {
