@@ -40,6 +40,9 @@ const MAX_WAIT_MS = 600_000;
 /** When the attempts of a longer wait are resent. The idempotency key preserves the queue position. */
 const RESEND_INTERVAL_MS = 540_000;
 
+/** A pending connect keeps Node.js alive despite `unref`. Withdrawals retry hanging connects in step, which leaves gaps for an exit. */
+const BACKGROUND_CONNECT_INTERVAL_MS = 5_000;
+
 const PROBE_TIMEOUT_MS = 4_000;
 const OUTAGE_LOG_INTERVAL_MS = 10_000;
 
@@ -312,7 +315,12 @@ export class Requester {
         }
 
         const retryAfterMs = this.#retryAfterMs(problem, failures);
-        const delayMs = Math.max(retryAfterMs * (1 + Math.random() / 4), (backoffMs * (1 + Math.random())) / 2);
+        let delayMs = Math.max(retryAfterMs * (1 + Math.random() / 4), (backoffMs * (1 + Math.random())) / 2);
+        const connectHung = result.status === 0 && !result.isAmbiguous && now() - result.sentAt > MAX_BACKOFF_MS;
+        if (connectHung && request.keepsProcessAlive === false) {
+          delayMs = BACKGROUND_CONNECT_INTERVAL_MS - (now() % BACKGROUND_CONNECT_INTERVAL_MS);
+        }
+
         backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
         const failure = () => toError(ambiguous ? outcomeUnknown(ambiguous) : problem);
         if (now() + retryAfterMs >= deadline) {

@@ -24,7 +24,7 @@ export class Withdrawals {
     // Once the service has forgotten the idempotency key, a replay no longer reveals the grant.
     const queueTimer = setTimeout(abort, KEY_LIFETIME_MS);
     queueTimer.unref?.();
-    // Only this timer keeps the process alive. So a program that ends without `close` still withdraws, but also exits during an outage.
+    // This timer keeps the process alive, and the retries do not. So a program without `close` withdraws, but also exits in an outage.
     let exitTimer = setTimeout(() => {}, EXIT_TIMEOUT_MS);
     const unsubscribe = onAbort(this.#closed, () => {
       clearTimeout(exitTimer);

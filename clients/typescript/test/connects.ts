@@ -89,6 +89,22 @@ export function testConnects(): void {
     assert.equal(await readCounter(await liveHost(context), ["127.0.0.1"], { setUp }), "1400\n1n\n");
   });
 
+  test("a process that does not close its client exits although the connects of its withdrawals hang", onLinux, async (context) => {
+    const port = await deadHost(context, "127.0.0.2");
+    await runProgram(`
+      import dns from "node:dns";
+      import { once } from "node:events";
+      import { createServer } from "node:http";
+      const shutdown = new AbortController();
+      const { signal } = shutdown;
+      dns.lookup = (_host, _options, done) => setImmediate(done, null, [{ address: signal.aborted ? "127.0.0.2" : "127.0.0.3", family: 4 }]);
+      let requests = 0;
+      const dying = createServer(() => ++requests === 60 && shutdown.abort());
+      await once(dying.listen(${port}, "127.0.0.3").unref(), "listening");
+      const client = new Client({ url: "http://localhost:${port}", retryTimeoutMs: Infinity });
+      await Promise.allSettled(Array.from({ length: 60 }, (_, i) => client.lock("n" + i, { signal })));`);
+  });
+
   test("a dead first address costs no attempt, whatever time the process gives each address", onLinux, async (context) => {
     const port = await deadHost(context, "127.0.0.2", await liveHost(context));
     const setUp = "net.setDefaultAutoSelectFamilyAttemptTimeout(5_000);";
