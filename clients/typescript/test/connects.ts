@@ -97,10 +97,10 @@ export function testConnects(): void {
       import { createServer } from "node:http";
       const shutdown = new AbortController();
       const { signal } = shutdown;
-      dns.lookup = (_host, _options, done) => setImmediate(done, null, [{ address: signal.aborted ? "127.0.0.2" : "127.0.0.3", family: 4 }]);
       let requests = 0;
       const dying = createServer(() => ++requests === 60 && shutdown.abort());
       await once(dying.listen(${port}, "127.0.0.3").unref(), "listening");
+      dns.lookup = (_host, _options, done) => setImmediate(done, null, [{ address: signal.aborted ? "127.0.0.2" : "127.0.0.3", family: 4 }]);
       const client = new Client({ url: "http://localhost:${port}", retryTimeoutMs: Infinity });
       await Promise.allSettled(Array.from({ length: 60 }, (_, i) => client.lock("n" + i, { signal })));`);
   });
