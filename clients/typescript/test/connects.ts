@@ -95,14 +95,14 @@ export function testConnects(): void {
       import dns from "node:dns";
       import { once } from "node:events";
       import { createServer } from "node:http";
-      const shutdown = new AbortController();
-      const { signal } = shutdown;
+      const calls = Array.from({ length: 60 }, () => new AbortController());
       let requests = 0;
-      const dying = createServer(() => ++requests === 60 && shutdown.abort());
+      // The cancellations are spread out, so that the connects overlap.
+      const dying = createServer(() => ++requests === 60 && calls.forEach((call, i) => setTimeout(() => call.abort(), i * 40)));
       await once(dying.listen(${port}, "127.0.0.3").unref(), "listening");
-      dns.lookup = (_host, _options, done) => setImmediate(done, null, [{ address: signal.aborted ? "127.0.0.2" : "127.0.0.3", family: 4 }]);
+      dns.lookup = (_host, _options, done) => setImmediate(done, null, [{ address: requests < 60 ? "127.0.0.3" : "127.0.0.2", family: 4 }]);
       const client = new Client({ url: "http://localhost:${port}", retryTimeoutMs: Infinity });
-      await Promise.allSettled(Array.from({ length: 60 }, (_, i) => client.lock("n" + i, { signal })));`);
+      await Promise.allSettled(calls.map(({ signal }, i) => client.lock("n" + i, { signal })));`);
   });
 
   test("a dead first address costs no attempt, whatever time the process gives each address", onLinux, async (context) => {
