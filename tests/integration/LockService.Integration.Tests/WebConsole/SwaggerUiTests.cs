@@ -94,7 +94,8 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
         ILocator acquire = await OpenAsync("Locks-acquireLock");
         string example = await acquire.Locator("[data-param-name=name] code").First.InnerTextAsync();
 
-        await ExecuteAsync(acquire, example, "200", "\"name\": \"billing/report\"");
+        await ExecuteAsync(acquire, example, "200", "\"name\": \"billing.report\"");
+        await ExecuteAsync(acquire, "billing/report", "200", "\"name\": \"billing/report\"");
     }
 
     [Fact]
