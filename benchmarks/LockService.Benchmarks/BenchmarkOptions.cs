@@ -11,7 +11,7 @@ internal sealed record BenchmarkOptions
         Usage: dotnet run -c Release --project benchmarks/LockService.Benchmarks -- COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The five sections below, in about 25 minutes
+          all         The five sections below, in about 30 minutes
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           embedded    The default installation: one instance with the embedded store, beside one etcd member
           startup     The time from start to full speed, CPU and memory use, and an instance with a quarter of a CPU. Needs root
