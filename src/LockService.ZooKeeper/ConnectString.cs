@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace LockService.ZooKeeper;
@@ -9,6 +10,8 @@ public sealed class ConnectString
 
     /// <summary>The maximum length of a DNS name. Resolvers throw on longer names.</summary>
     private const int LongestHost = 253;
+
+    private static readonly SearchValues<char> s_forbiddenInChroot = SearchValues.Create(",;:'\" ");
 
     private ConnectString(IReadOnlyList<ServerName> servers, string chroot)
     {
@@ -36,10 +39,13 @@ public sealed class ConnectString
         }
 
         // ZooKeeper's own client takes "a/locks,b/locks" for one server and the chroot "/locks,b/locks". Clients with that string and
-        // with the corrected one would silently work on different trees.
-        if (chroot.Contains(',', StringComparison.Ordinal))
+        // with the corrected one would silently work on different trees. The same goes for a misplaced port, a stray quote or a comment.
+        if (chroot.AsSpan().ContainsAny(s_forbiddenInChroot))
         {
-            throw new FormatException($"The chroot '{chroot}' contains a comma. Write it once, at the end: host:port,host:port/chroot.");
+            throw new FormatException(
+                $"The chroot '{chroot}' contains a comma, semicolon, colon, quote or space. "
+                    + "Write it once, at the end: host:port,host:port/chroot."
+            );
         }
 
         if (chroot.Length > 0 && !NodePath.IsValid(chroot))

@@ -40,6 +40,13 @@ public sealed class ConnectStringTests
     [InlineData("a:2181/locks,b:2181/locks")]
     [InlineData("a/,b/x")]
     [InlineData("a,b/locks,")]
+    [InlineData("a/locks b/locks")]
+    [InlineData("a/locks;b/locks")]
+    [InlineData("a/locks:2181")]
+    [InlineData("a,b/locks ")]
+    [InlineData("a,b/locks # production")]
+    [InlineData("\"a,b/locks\"")]
+    [InlineData("'a,b/locks'")]
     public void Parse_rejects_an_invalid_connect_string(string text) => Assert.Throws<FormatException>(() => ConnectString.Parse(text));
 
     [Fact]

@@ -126,9 +126,10 @@ internal sealed partial class StoreOptions : IValidatableObject
             yield return Setting.Error(nameof(ZooKeeper), error);
         }
 
-        if (!NodePath.IsValid(Root) || Root == "/")
+        // With a trailing space or comment, the instance would silently use another tree than the others.
+        if (!NodePath.IsValid(Root) || Root == "/" || Root.Contains(' ', StringComparison.Ordinal))
         {
-            yield return Setting.Error(nameof(Root), $"'{Root}' is not a znode path below '/', such as /lockservice.");
+            yield return Setting.Error(nameof(Root), $"'{Root}' is not a znode path below '/' without spaces, such as /lockservice.");
         }
 
         foreach (string entry in Setting.Split(Bridges).Where(entry => !IsBridge(entry)))

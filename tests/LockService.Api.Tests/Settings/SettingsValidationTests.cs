@@ -40,6 +40,12 @@ public sealed class SettingsValidationTests : IDisposable
     }
 
     [Theory]
+    [InlineData("/lockservice ")]
+    [InlineData("/lockservice # production")]
+    public void Root_with_a_space_is_rejected(string root) =>
+        Assert.StartsWith($"LockService:Root: '{root}' ", Assert.Single(ErrorsOf(Arguments($"Root={root}"))), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("shard-a")]
     [InlineData("/shard a")]
     [InlineData("/a//b")]
