@@ -119,6 +119,7 @@ hold() {
 hold_volumes() {
   k delete pods --selector "$temporary" --field-selector status.phase=Failed > /dev/null
   # Surviving volumes come first. Otherwise a new local volume could take a survivor's node.
+  lost=''
   for pod in $pods; do
     [ -z "$(claim_field "$pod" .metadata.deletionTimestamp)" ] || k wait "pvc/data-$pod" --for delete --timeout 5m
     volume=$(claim_field "$pod" .spec.volumeName)
@@ -165,11 +166,12 @@ finish() {
     reading) echo "This run has changed nothing in the cluster." ;;
     holding)
       echo "No volume was changed, but the service may be stopped. Run the script again."
-      if [ "$lost" ] && ! is_scaled_down; then
-        echo "Do not delete its pods: they keep the surviving volumes from joining empty servers."
-      else
-        echo "To give up instead, and only if all three volumes are intact, scale $servers to 3 and $service to $instances."
+      echo "To give up instead, and only if all three volumes are intact, scale $servers to 3 and $service to $instances."
+      # Any volume may be blank, even if its claim is bound.
+      if is_scaled_down; then
         k delete pods --selector "$temporary" --now > /dev/null
+      else
+        echo "Delete any pods labeled $temporary only if you give up: they keep surviving volumes from joining empty servers."
       fi
       ;;
     writing) echo "THE RESTORE IS INCOMPLETE. Run the script again. Do not delete its pods: they keep the servers from starting." ;;
@@ -178,7 +180,7 @@ finish() {
   esac >&2
 }
 
-stage=reading lost=''
+stage=reading
 copy=$(mktemp -d)
 trap finish EXIT
 trap 'exit 1' HUP INT TERM
