@@ -59,6 +59,9 @@ func checkWhole(v reflect.Value) error {
 	case reflect.Map:
 		return checkMap(v)
 	case reflect.Struct:
+		if v.Type() == reflect.TypeOf(OutgoingMessage{}) || v.Type() == reflect.TypeOf(MessageOptions{}) {
+			return fmt.Errorf("%s is not a body; pass a batch to EnqueueAll, and options after the body", v.Type())
+		}
 		return checkStruct(v)
 	}
 	return nil

@@ -32,6 +32,9 @@ func TestValueThatJSONWouldDamageIsNotSent(t *testing.T) {
 		"binary-key":   map[string]int{"\xff": 1},
 		"same-key":     map[caseless]int{{"a"}: 1, {"A"}: 2},
 		"nan":          math.NaN(),
+		"options":      &lockservice.MessageOptions{Priority: 3},
+		"message":      lockservice.OutgoingMessage{Body: 1},
+		"batch":        []lockservice.OutgoingMessage{{Body: 1}, {Body: 2}},
 		"same-field": struct {
 			order
 			*customer
