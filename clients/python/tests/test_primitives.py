@@ -131,6 +131,11 @@ def test_once_has_one_loader(client: Client) -> None:
         assert (turn.is_loader, turn.value) == (False, [1, 2])
 
 
+def test_once_is_not_a_decorator(client: Client) -> None:
+    with pytest.raises(TypeError, match="publish"):
+        client.once("decorated")(lambda: 1)
+
+
 def test_once_does_not_publish_after_its_lease_was_lost(client: Client) -> None:
     with pytest.raises(LeaseLost), client.once("unfinished") as turn:
         turn.lost.set()  # As after failed renewals, the service would still accept the value.

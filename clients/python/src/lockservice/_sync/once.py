@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
+from typing import Any, NoReturn
 
 from .._clock import Duration, to_ms, to_seconds
 from .._http.messages import keyed_request
@@ -50,6 +50,10 @@ class Once(Acquirable[Turn]):
     _collection = "once"
     _action = ""
     _timeout_code = "not-loaded"
+
+    def __call__(self, function: object) -> NoReturn:
+        """Raises ``TypeError``, because the inherited decorator would neither use nor publish the value."""
+        raise TypeError("once() is not a decorator. Use a with block, in which the loader calls publish().")
 
     def acquire(self) -> Turn:
         """Returns the cached value, or a lease under which this client must compute the value.
