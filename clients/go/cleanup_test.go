@@ -95,6 +95,34 @@ func TestStuckWithdrawalsAreLimitedAndBlockNeitherHoldersNorConsumersNorClose(t 
 	}
 }
 
+func TestCloseReleasesALeaseWhileAWithdrawalIsStuck(t *testing.T) {
+	t.Parallel()
+	call, cancel := context.WithCancel(ctx)
+	defer cancel()
+	released := make(chan struct{})
+	c := clientWith(t, lockservice.Options{}, func(request *http.Request) (int, string) {
+		switch request.URL.Path {
+		case "/v1/locks/cancelled/acquire":
+			if call.Err() == nil {
+				cancel()
+				return http.StatusGatewayTimeout, ""
+			}
+			select {
+			case <-released:
+			case <-request.Context().Done():
+				t.Error("The release waited for the withdrawal.")
+			}
+			return http.StatusConflict, `{"code":"lock-held"}`
+		case "/v1/leases/release":
+			close(released)
+		}
+		return http.StatusOK, grant
+	})
+	must(c.Lock("n").Acquire(ctx))(t)
+	expectError(t, errorOf(c.Lock("cancelled").Acquire(call)), context.Canceled)
+	c.Close()
+}
+
 func TestCancelledCallsLeaveALimitedNumberOfDials(t *testing.T) {
 	t.Parallel()
 	var dials atomic.Int32

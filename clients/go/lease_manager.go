@@ -242,8 +242,10 @@ func (m *leaseManager) close() {
 			_ = lease.end(ErrClosed)
 		}
 	}
-	// The client's own waiters leave first, so that they are not granted what it releases.
-	m.pending.wait(context.Background())
+	// The client's own waiters leave first, so that they are not granted what it releases. A stuck withdrawal must not delay the releases.
+	leaving, stop := context.WithTimeout(ctx, time.Second)
+	defer stop()
+	m.pending.wait(leaving)
 	m.releaseIdle(leases)
 	if !isInside(callWork) {
 		m.work.wait(ctx)
