@@ -84,6 +84,7 @@ zookeeper:
   # The JVM heap size, which determines the storage quotas (docs/operations/scaling.md).
   heapMegabytes: 1024
   # Merged into the defaults: requests for 250m of CPU and 1.5 times the heap, and a memory limit of twice the heap.
+  # Raise the limit with the request. To have no limit, set "limits: null".
   resources: {}
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in
   # docs/operations/scaling.md#disk-size. Each server gets a volume of this size. To change it later, see docs/operations/kubernetes.md.
