@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 )
@@ -79,7 +80,10 @@ func (m *leaseManager) warnOfLongWait(kind, name string) *time.Timer {
 func (m *leaseManager) request(ctx context.Context, call call) (lease *Lease, result response, err error) {
 	defer m.pending.begin()()
 	path, wait := call.path, longer(call.wait, 0)
-	call.onAbandoned = m.releaseAbandoned
+	// Resending a join could replace a later member of the same name.
+	if !strings.HasPrefix(path, "/v1/groups/") {
+		call.onAbandoned = m.releaseAbandoned
+	}
 	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
 		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
 			if result, err = m.requester.send(ctx, call); err == nil {

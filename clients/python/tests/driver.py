@@ -76,6 +76,8 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
         case "campaign":
             election = client.election(name, **times)
             return await hold(step, election.try_campaign() if step.get("try") else election.campaign())
+        case "member":
+            return await hold(step, client.group(name).join())
         case "once":
             turn = await result(client.once(name, **times).acquire())
             if turn.is_loader:

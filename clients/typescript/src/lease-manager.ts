@@ -230,7 +230,9 @@ export class LeaseManager implements LeaseOperations {
   async #request<G extends WaitedGrant>(path: string, waitKind: WaitKind, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
     const { waitMs, marginMs, signal, ...body } = options;
     const waitEnd = now() + checkDuration("waitMs", waitMs ?? 0);
-    const onAbandoned = (withdraw: Withdraw) => void this.track(withdraw((response) => undoGrant(response, path)));
+    const undo = (withdraw: Withdraw) => void this.track(withdraw((response) => undoGrant(response, path)));
+    // Resending a join could replace a later member of the same name.
+    const onAbandoned = path.startsWith("/v1/groups/") ? undefined : undo;
     for (let remainingMs = waitMs; ; remainingMs = waitMs && Math.max(0, waitEnd - now())) {
       try {
         const response = await this.#requester.send({

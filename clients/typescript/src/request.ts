@@ -53,7 +53,7 @@ export interface Request {
   /** Whether the attempts and the pauses between them keep the process from exiting. Default: true. */
   keepsProcessAlive?: boolean;
   /** Called if the caller cancels a request that may have been applied. */
-  onAbandoned?: (withdraw: Withdraw) => void;
+  onAbandoned?: ((withdraw: Withdraw) => void) | undefined;
 }
 
 /**

@@ -37,6 +37,8 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
       return hold(step, await client.semaphores[step.try ? "tryAcquire" : "acquire"](name, ...leaseOptions));
     case "campaign":
       return hold(step, await client.elections[step.try ? "tryCampaign" : "campaign"](name, ...leaseOptions));
+    case "member":
+      return hold(step, await client.groups.join(name, ...named({ signal }, "signal")));
     case "start":
       return void (await start(step.under, name, leaseOptions));
     case "finish":

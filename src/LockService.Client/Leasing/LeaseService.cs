@@ -170,7 +170,12 @@ internal sealed partial class LeaseService : IAsyncDisposable
             }
             catch (OperationCanceledException e) when (lastCall is not null && wasSent && e is not CancelledInQueueException)
             {
-                StartCleanup(() => WithdrawAsync(lastCall, terms));
+                // Resending a join could replace a later member of the same name.
+                if (options is not MemberOptions)
+                {
+                    StartCleanup(() => WithdrawAsync(lastCall, terms));
+                }
+
                 throw;
             }
 

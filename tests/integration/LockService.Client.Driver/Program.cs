@@ -94,6 +94,8 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
             return await HoldAsync(await client.Locks.TryAcquireAsync(name, StepOptions.Lock(step), stop));
         case "lock":
             return await HoldAsync(await client.Locks.AcquireAsync(name, StepOptions.Lock(step), stop));
+        case "member":
+            return await HoldAsync(await client.Groups.JoinAsync(name, "driver", cancellationToken: stop));
         case "semaphore" when isTry:
             return await HoldAsync(await client.Semaphores.TryAcquireAsync(name, StepOptions.Permits(step), stop));
         case "semaphore":

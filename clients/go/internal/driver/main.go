@@ -132,6 +132,9 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "campaign":
 		election := client.Election(s.Name)
 		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: s.wait()})
+	case "member":
+		group := client.Group(s.Name)
+		return acquire(ctx, s, group.Join, group.Join, &GroupOptions{})
 	case "start":
 		err = s.start()
 	case "spawn":

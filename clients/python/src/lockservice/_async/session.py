@@ -128,7 +128,9 @@ class AsyncSession:
             return lease_request(path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
         lease_manager = self.lease_manager
-        call = WaitingCall(kind, path, build, [timeout_code], on_abandoned=lease_manager.undo_acquire)
+        # Resending a join could replace a later member of the same name.
+        undo = None if path.startswith("/v1/groups/") else lease_manager.undo_acquire
+        call = WaitingCall(kind, path, build, [timeout_code], on_abandoned=undo)
         remaining = wait or 0
         ends_at = now() + remaining
         while True:

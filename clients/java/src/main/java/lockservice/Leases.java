@@ -76,10 +76,14 @@ final class Leases {
         activity.begin();
         try {
             for (long remaining = wait; ; remaining = Math.max(end - Clock.now(), Math.min(wait, 1))) {
-                Call call = Call.leaseRequest(path, fields).waiting(remaining, kind).undoneBy(late -> {
-                    Lease unwanted = toLease(resource, late);
-                    return unwanted == null ? null : releaseCall(List.of(unwanted.state), resource.path);
-                });
+                Call call = Call.leaseRequest(path, fields).waiting(remaining, kind);
+                // Resending a join could replace a later member of the same name.
+                if (!(resource instanceof Group)) {
+                    call.undoneBy(late -> {
+                        Lease unwanted = toLease(resource, late);
+                        return unwanted == null ? null : releaseCall(List.of(unwanted.state), resource.path);
+                    });
+                }
                 // Renewal must not wait for the caller. A virtual thread behind thousands of others may not run again within the TTL.
                 AtomicReference<Lease> granted = new AtomicReference<>();
                 call.onResponse = response -> granted.set(track(toLease(resource, response), autoRenew));

@@ -105,6 +105,11 @@ public final class Driver {
             case "campaign" -> {
                 return campaign(step);
             }
+            case "member" -> {
+                FutureTask<Lease> joining = new FutureTask<>(client.group(name)::join);
+                new Thread(joining).start();
+                return step.has("cancelAfterMs") ? cancel(joining, step) : keep(step, joining.get());
+            }
             case "spawn" -> spawn(step);
             case "join" -> {
                 return Map.of("outcomes", join(step.get("id").asText()));
@@ -338,7 +343,7 @@ public final class Driver {
         return Map.of("fencingToken", lease.fencingToken());
     }
 
-    private Object cancel(CompletableFuture<Lease> acquiring, JsonNode step) throws Exception {
+    private Object cancel(Future<Lease> acquiring, JsonNode step) throws Exception {
         try {
             return keep(step, acquiring.get(step.get("cancelAfterMs").asLong(), MILLISECONDS));
         } catch (TimeoutException e) {
