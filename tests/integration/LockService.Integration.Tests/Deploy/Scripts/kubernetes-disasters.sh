@@ -61,16 +61,15 @@ mistakes_change_nothing() {
   [[ $(generations) == "$(< initial)" ]]
 }
 
-# lose_the_race_for_pod INDEX: a sync starts that server just before the script would take its name.
-lose_the_race_for_pod() {
-  fails_with 'No volume was changed' before "metadata.name=*-$1" \
-    "$sync; kubectl wait pod/lockservice-zookeeper-$1 --for create --timeout 5m" restore
+lose_the_race_for_a_pod() {
+  fails_with 'No volume was changed' before 'metadata.name=*-0' \
+    "$sync; kubectl wait pod/lockservice-zookeeper-0 --for create --timeout 5m" restore
 }
 
 early_sync_stops_the_restore() {
   fails_with 'No volume was changed' before 'get pods*component=zookeeper' "$sync" restore
   assert_unchanged
-  lose_the_race_for_pod 0
+  lose_the_race_for_a_pod
   assert_unchanged
 }
 
@@ -96,19 +95,19 @@ only_the_last_volume_survives() {
   fails_with 'Cannot write' before 'zookeeper-2*test -w' 'exit 1' restore
   [[ -z $(temporary_pods) ]]
   kubectl delete pvc data-lockservice-zookeeper-{0,1}
-  lose_the_race_for_pod 0
+  lose_the_race_for_a_pod
   [[ -n $(temporary_pods) && $(on_volume 2 'cksum /zk/*/version-2/*') == "$(< survivor)" ]]
   restore
   kubectl taint node --selector "kubernetes.io/hostname!=$(< volume-node)" tests-
   assert_restored
 }
 
-# All three claims are bound, so the script cannot tell that two volumes are blank.
+# All three claims are bound, so the two blank volumes look like survivors.
 only_the_first_volume_survives() {
   stop_workloads
   for i in 1 2; do on_volume $i 'rm -r /zk/data /zk/log'; done
   on_volume 0 'cksum /zk/*/version-2/*' > survivor
-  lose_the_race_for_pod 1
+  fails_with 'No volume was changed' before 'metadata.name=*-1' "$sync; kill \$RESTORE_PID; exit" restore
   [[ -n $(temporary_pods) && $(on_volume 0 'cksum /zk/*/version-2/*') == "$(< survivor)" ]]
   restore
   assert_restored
