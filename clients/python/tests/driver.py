@@ -149,8 +149,10 @@ async def hold(step: dict[str, Any], acquiring: Any) -> dict[str, Any]:
     if lease is None:
         return {"acquired": False}
     if "holdMs" in step:
-        await result(sleep(step["holdMs"] / 1000))
-        await result(lease.release())
+        try:
+            await result(sleep(step["holdMs"] / 1000))
+        finally:  # The step's cancellation can arrive just after the grant.
+            await result(lease.release())
     else:
         leases[step["name"]] = lease
     return {"fencingToken": lease.fencing_token}
