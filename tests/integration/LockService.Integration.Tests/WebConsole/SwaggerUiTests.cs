@@ -224,6 +224,9 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
         await Assertions.Expect(summary).ToContainTextAsync(verb);
         await summary.ClickAsync();
         await ExecuteAsync(operation, name: null, status, text);
+
+        // The Execute button shrinks in a CSS transition when the response arrives.
+        await _page.WaitForFunctionAsync("() => document.getAnimations().length === 0");
         Assert.InRange((await operation.BoundingBoxAsync())!.Height, 1, ScreenHeight);
         await summary.ClickAsync();
     }
