@@ -4,14 +4,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.Nullable;
 
 /**
  * A resource that is held through a {@link Lease}: a lock, or the permits of a semaphore. Waiters are served in order.
  *
- * <p>A waiting call retries through outages. Interrupting its thread, or cancelling its future, leaves the queue of waiters, and a grant
- * that arrives at the same moment is released. The {@code with} methods return a changed copy of the handle.
+ * <p>A waiting call retries through outages. Interrupting its thread leaves the queue of waiters, and a grant that arrives at the same
+ * moment is released. The {@code with} methods return a changed copy of the handle.
  *
  * @param <S> the type of the handle
  */
@@ -80,16 +79,6 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
         } catch (LockHeldException | NoPermitsException e) {
             return Optional.empty();
         }
-    }
-
-    /** Like {@link #acquire()}. To give up, cancel this future itself: cancelling a stage that was derived from it has no effect. */
-    public final CompletableFuture<Lease> acquireAsync() {
-        return Threads.async(this::acquire, Lease::release);
-    }
-
-    /** Like {@link #acquire(Duration)}. Cancel the future to give up. */
-    public final CompletableFuture<Lease> acquireAsync(Duration wait) {
-        return Threads.async(() -> acquire(wait), Lease::release);
     }
 
     /** Waits for the resource, and runs the work as {@link Lease#call} does: a loss interrupts it, and the lease is always released. */

@@ -3,7 +3,6 @@ package lockservice;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.Nullable;
 
 /** An atomic signed 64-bit counter. The {@code with} methods return a changed copy of the handle. */
@@ -75,19 +74,9 @@ public final class Counter extends Resource {
         return requester.await(read().query("atLeast", value).waiting(Clock.nanos(wait), Waits.Kind.CONDITION)).as(State.class);
     }
 
-    /** Like {@link #awaitAtLeast}. Cancel the future to give up. */
-    public CompletableFuture<State> awaitAtLeastAsync(long value, Duration wait) {
-        return Threads.async(() -> awaitAtLeast(value, wait));
-    }
-
     /** Waits until the counter is at most the value, and throws {@link CounterOutOfRangeException} if the wait elapses first. */
     public State awaitAtMost(long value, Duration wait) throws InterruptedException {
         return requester.await(read().query("atMost", value).waiting(Clock.nanos(wait), Waits.Kind.CONDITION)).as(State.class);
-    }
-
-    /** Like {@link #awaitAtMost}. Cancel the future to give up. */
-    public CompletableFuture<State> awaitAtMostAsync(long value, Duration wait) {
-        return Threads.async(() -> awaitAtMost(value, wait));
     }
 
     /** Deletes the counter. The reason goes to the audit log. */

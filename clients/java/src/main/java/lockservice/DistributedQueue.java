@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jetbrains.annotations.Nullable;
@@ -151,11 +150,6 @@ public final class DistributedQueue<T> extends Resource {
         } finally {
             client.leases.activity.end();
         }
-    }
-
-    /** Like {@link #dequeue(int, Duration, Duration)}. Cancel the future to give up. */
-    public CompletableFuture<List<Message<T>>> dequeueAsync(int max, Duration wait, Duration lease) {
-        return Threads.async(() -> dequeue(max, wait, lease), this::giveBack);
     }
 
     /** Returns the message counts, or throws {@link NotFoundException}. */

@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jetbrains.annotations.Nullable;
 
@@ -71,11 +70,6 @@ public final class Election extends Resource {
     /** Like {@link #campaign()}, but throws {@link NotElectedException} if the wait elapses. */
     public Lease campaign(Duration wait) throws InterruptedException {
         return client.leases.acquire(this, path + "/campaign", fields, Clock.nanos(wait), true);
-    }
-
-    /** Like {@link #campaign()}. Cancel the future to withdraw the candidacy. */
-    public CompletableFuture<Lease> campaignAsync() {
-        return Threads.async(this::campaign, Lease::release);
     }
 
     /** Becomes the leader if there is none now. */

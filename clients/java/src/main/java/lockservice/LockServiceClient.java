@@ -20,8 +20,8 @@ import org.jetbrains.annotations.ApiStatus;
  * {@code LockServiceException}, which is an {@link OutcomeUnknownException} if a write may have been applied.
  * Releasing, unlocking, {@code ack} and {@code nack} work even in an interrupted thread.
  *
- * <p>The client uses only its own daemon threads. A call in flight occupies one of them, or two if it returns a future. Handlers, listeners
- * and futures run in those threads, with the context class loader of the thread that started them, and without its thread-local values.
+ * <p>The client uses only its own daemon threads. A call in flight occupies one of them. Handlers and listeners run in those threads,
+ * with the context class loader of the thread that started them, and without its thread-local values.
  */
 public final class LockServiceClient implements AutoCloseable {
     final Requester requester;

@@ -1,7 +1,6 @@
 package lockservice;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.ApiStatus;
 import org.jetbrains.annotations.Nullable;
 
@@ -36,11 +35,6 @@ public final class RateLimit extends Resource {
     /** Consumes units, or throws {@link RateLimitedException} if the wait (up to 100 s) is too short. A cancelled wait is not refunded. */
     public State take(long cost, Duration wait) throws InterruptedException {
         return requester.await(post("take", fields.with("cost", cost)).waiting(Clock.nanos(wait), Waits.Kind.COMPETING)).as(State.class);
-    }
-
-    /** Like {@link #take(long, Duration)}. Cancel the future to give up. */
-    public CompletableFuture<State> takeAsync(long cost, Duration wait) {
-        return Threads.async(() -> take(cost, wait));
     }
 
     /** Refunds unused units. */

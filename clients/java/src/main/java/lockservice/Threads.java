@@ -4,15 +4,11 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.jetbrains.annotations.Nullable;
 
 /**
@@ -106,34 +102,6 @@ final class Threads {
         } catch (Throwable e) {
             // There is no other way to report it.
         }
-    }
-
-    /**
-     * Runs a blocking call in the pool. Completing the future from outside, as {@code cancel} and {@code orTimeout} do, interrupts the
-     * call. A result that arrives too late for the future goes to {@code discard}.
-     */
-    static <T> CompletableFuture<T> async(Blocking<T> call, Consumer<T> discard) {
-        CompletableFuture<T> future = new CompletableFuture<>();
-        AtomicBoolean returned = new AtomicBoolean();
-        Future<?> task = POOL.submit(() -> {
-            try {
-                T result = call.call();
-                returned.set(true);
-                if (!future.complete(result)) {
-                    discard.accept(result);
-                }
-            } catch (Throwable e) {
-                returned.set(true);
-                future.completeExceptionally(e);
-            }
-        });
-        future.whenComplete((result, failure) -> task.cancel(!returned.get()));
-        return future;
-    }
-
-    /** Runs a blocking call whose result needs no cleanup in the pool. */
-    static <T> CompletableFuture<T> async(Blocking<T> call) {
-        return async(call, unused -> {});
     }
 
     /** Completes a blocking call regardless of interrupts, and preserves the calling thread's interrupt status. */

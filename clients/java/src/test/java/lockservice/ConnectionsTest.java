@@ -156,7 +156,7 @@ class ConnectionsTest extends TestService {
                         if (round > 12) {
                             // An open wait keeps its pool from being closed.
                             int waits = round - 12;
-                            client.rateLimit("a", 1, LONG).takeAsync(1, LONG);
+                            inThread(() -> client.rateLimit("a", 1, LONG).take(1, LONG));
                             eventually(() -> service.callsTo("/take") == waits);
                         }
                         together.set(new CountDownLatch(IDLE_CONNECTIONS));

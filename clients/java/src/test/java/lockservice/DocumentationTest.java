@@ -1,6 +1,7 @@
 package lockservice;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +16,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +36,7 @@ class DocumentationTest extends TestService {
     static Path classes;
 
     private final List<Process> processes = new ArrayList<>();
+    private final ExecutorService executor = Executors.newSingleThreadExecutor();
 
     @BeforeAll
     static void compile() throws IOException {
@@ -45,8 +50,10 @@ class DocumentationTest extends TestService {
                 String className = isProgram ? program.group(1) : "Snippet" + arguments.size();
                 if (block.group(1).startsWith("Counter done")) {
                     className = "RunOnce";
+                } else if (block.group(1).contains("executor.submit")) {
+                    className = "RunInExecutor";
                 }
-                String wrapper = "import java.time.*; import java.util.*; import lockservice.*;"
+                String wrapper = "import java.time.*; import java.util.*; import java.util.concurrent.*; import lockservice.*;"
                         + " public class %s extends Snippet { protected void run() throws Exception { %s } }";
                 String source = isProgram ? block.group(1) : wrapper.formatted(className, block.group(1));
                 arguments.add(Files.writeString(classes.resolve(className + ".java"), source).toString());
@@ -56,7 +63,8 @@ class DocumentationTest extends TestService {
     }
 
     @AfterEach
-    void killProcesses() {
+    void stopBackgroundWork() {
+        executor.shutdownNow();
         processes.forEach(Process::destroyForcibly);
     }
 
@@ -98,6 +106,24 @@ class DocumentationTest extends TestService {
     }
 
     @Test
+    void taskThatTimesOutOnABusyLockLeavesTheQueue() throws Exception {
+        Lease holder = other.lock("report").acquire();
+
+        timeOutInExecutor();
+
+        assertEquals(0, other.lock("report").get().queueLength());
+        holder.close();
+        assertFalse(other.lock("report").get().held());
+    }
+
+    @Test
+    void taskThatTimesOutInItsWorkReleasesTheLock() throws Exception {
+        timeOutInExecutor();
+
+        assertFalse(other.lock("report").get().held());
+    }
+
+    @Test
     void leaderSurvivesBeingDeposedAndResignsOnSigterm() throws Exception {
         Process leader = start("Leader");
         expectLine(leader, "Leading in term");
@@ -121,10 +147,23 @@ class DocumentationTest extends TestService {
         assertEquals(75, example.waitFor());
     }
 
-    private static void runOnce(LockServiceClient host, Lease.Task<?> job) throws Exception {
+    /** Runs the example with work that only an interrupt ends, and waits until its task has ended. */
+    private void timeOutInExecutor() throws InterruptedException {
+        assertThrows(TimeoutException.class, () -> runSnippet("RunInExecutor", client, lease -> block()));
+        executor.shutdown();
+        eventually(executor::isTerminated);
+        assertTrue(client.requester.withdrawals.awaitIdle(Clock.FOREVER));
+    }
+
+    private void runOnce(LockServiceClient host, Lease.Task<?> job) throws Exception {
+        runSnippet("RunOnce", host, job);
+    }
+
+    private void runSnippet(String className, LockServiceClient host, Lease.Task<?> job) throws Exception {
         try (URLClassLoader loader = new URLClassLoader(new URL[] {classes.toUri().toURL()})) {
-            Snippet recipe = (Snippet) loader.loadClass("RunOnce").getConstructor().newInstance();
+            Snippet recipe = (Snippet) loader.loadClass(className).getConstructor().newInstance();
             recipe.client = host;
+            recipe.executor = executor;
             recipe.job = job;
             recipe.run();
         }

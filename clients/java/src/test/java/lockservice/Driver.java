@@ -29,7 +29,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The driver for clients/conformance. It reads steps from standard input and prints one line of JSON for each. */
@@ -106,9 +105,7 @@ public final class Driver {
                 return campaign(step);
             }
             case "member" -> {
-                FutureTask<Lease> joining = new FutureTask<>(client.group(name)::join);
-                new Thread(joining).start();
-                return step.has("cancelAfterMs") ? cancel(joining, step) : keep(step, joining.get());
+                return acquireOrCancel(client.group(name)::join, step);
             }
             case "spawn" -> spawn(step);
             case "join" -> {
@@ -315,10 +312,7 @@ public final class Driver {
         if (step.path("try").asBoolean()) {
             return keep(step, wait.isPresent() ? resource.tryAcquire(wait.get()) : resource.tryAcquire());
         }
-        if (step.has("cancelAfterMs")) {
-            return cancel(wait.isPresent() ? resource.acquireAsync(wait.get()) : resource.acquireAsync(), step);
-        }
-        return keep(step, wait.isPresent() ? resource.acquire(wait.get()) : resource.acquire());
+        return acquireOrCancel(() -> wait.isPresent() ? resource.acquire(wait.get()) : resource.acquire(), step);
     }
 
     private Object campaign(JsonNode step) throws InterruptedException {
@@ -343,11 +337,24 @@ public final class Driver {
         return Map.of("fencingToken", lease.fencingToken());
     }
 
-    private Object cancel(Future<Lease> acquiring, JsonNode step) throws Exception {
+    /** Cancels by an interrupt, because cancelling the future would discard a lease that the call is just returning. */
+    private Object acquireOrCancel(Callable<Lease> acquire, JsonNode step) throws Exception {
+        if (!step.has("cancelAfterMs")) {
+            return keep(step, acquire.call());
+        }
+        FutureTask<Lease> acquiring = new FutureTask<>(acquire);
+        Thread thread = new Thread(acquiring);
+        thread.start();
+        MILLISECONDS.timedJoin(thread, step.get("cancelAfterMs").asLong());
+        thread.interrupt();
         try {
-            return keep(step, acquiring.get(step.get("cancelAfterMs").asLong(), MILLISECONDS));
-        } catch (TimeoutException e) {
-            return acquiring.cancel(true) ? Map.of("error", "Cancelled") : keep(step, acquiring.get());
+            return keep(step, acquiring.get());
+        } catch (ExecutionException e) {
+            // Joining a group wraps the InterruptedException.
+            if (e.getCause() instanceof InterruptedException || e.getCause().getCause() instanceof InterruptedException) {
+                return Map.of("error", "Cancelled");
+            }
+            throw e;
         }
     }
 

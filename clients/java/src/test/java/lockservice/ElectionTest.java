@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
@@ -95,7 +95,7 @@ class ElectionTest extends TestService {
         assertEquals("b", client.elections(name).get(0).leader().value().asText());
         assertTrue(other.election(name).tryCampaign().isEmpty());
         assertTrue(other.election(name).tryCampaign(Duration.ofMillis(50)).isEmpty());
-        CompletableFuture<Lease> successor = other.election(name).campaignAsync();
+        Future<Lease> successor = inThread(() -> other.election(name).campaign()).result();
         eventually(() -> election.get().candidates().contains("bob"));
 
         leadership.close();

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -63,9 +63,7 @@ class FailoverTest extends TestService {
     void everyKindOfDeadlineStartsAProbeInADaemonThreadThatEndsWithTheClient() throws Exception {
         assertStartsProbe(counter -> inThread(counter::increment), call -> call.thread().interrupt());
         assertStartsProbe(counter -> inThread(counter::get).result(), call -> call.cancel(true));
-        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.cancel(false));
-        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.orTimeout(1, MILLISECONDS));
-        assertStartsProbe(counter -> counter.awaitAtLeastAsync(1, LONG), call -> call.completeOnTimeout(null, 1, MILLISECONDS));
+        assertStartsProbe(counter -> inThread(() -> counter.awaitAtLeast(1, LONG)).result(), call -> call.cancel(true));
     }
 
     @Test
@@ -133,13 +131,13 @@ class FailoverTest extends TestService {
     void manyWaitsBlockNeitherTheRenewalNorTheReleaseOfAHolder() throws Exception {
         DistributedLock lock = client.lock(name).withTtl(LONG);
         Lease lease = lock.acquire();
-        List<CompletableFuture<Boolean>> waiters = Stream.generate(() -> lock.acquireAsync().thenApply(Lease::release)).limit(120).toList();
+        List<Future<Boolean>> waiters = Stream.generate(() -> inThread(() -> lock.acquire().release()).result()).limit(120).toList();
         awaitWaiters(120);
 
         lease.renew();
         lease.close();
 
-        for (CompletableFuture<Boolean> waiter : waiters) {
+        for (Future<Boolean> waiter : waiters) {
             assertTrue(waiter.get());
         }
     }

@@ -12,9 +12,9 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +31,7 @@ class LockTest extends TestService {
         assertFalse(first.toString().contains(first.id()));
 
         first.close();
-        assertTrue(other.lock(name).acquireAsync().get().fencingToken() > first.fencingToken());
+        assertTrue(other.lock(name).acquire().fencingToken() > first.fencingToken());
     }
 
     @Test
@@ -41,12 +41,12 @@ class LockTest extends TestService {
         client.waitWarnings.delay = 0;
         other.waitWarnings.delay = 0;
         try (Warnings warnings = new Warnings(name + "' after")) {
-            other.lock(name).acquireAsync(ChronoUnit.FOREVER.getDuration());
+            inThread(() -> other.lock(name).acquire(ChronoUnit.FOREVER.getDuration()));
             for (int i = 0; i < 2; i++) {
                 inThread(() -> assertThrows(ClientClosedException.class, client.lock(name).asLock()::lockInterruptibly));
             }
             awaitWaiters(3);
-            other.semaphore(name).withLimit(1).acquireAsync();
+            inThread(() -> other.semaphore(name).withLimit(1).acquire());
 
             eventually(() -> warnings.messages.size() >= 2);
             String text = "Still waiting for %s '" + name + "' after 10 s. Pass a wait to set a limit.";
@@ -72,37 +72,32 @@ class LockTest extends TestService {
         for (int round = 0; round < 20; round++) {
             Lease holder = other.lock(name).acquire();
             awaitWaiters(0);
-            CompletableFuture<Lease> waiter = client.lock(name).withTtl(LONG).acquireAsync();
+            Future<Long> waiter = inThread(() -> client.lock(name).withTtl(LONG).call(Lease::fencingToken)).result();
             awaitWaiters(1);
 
             Background<Boolean> release = inThread(holder::release);
             Thread.sleep(round);
-            if (!waiter.cancel(true)) {
-                waiter.get().release();
-            }
+            waiter.cancel(true);
             assertTrue(release.result().get());
         }
         assertTrue(other.lock(name).acquire().isHeld());
     }
 
     @Test
-    void resultThatIsTooLateForItsFutureIsDiscarded() throws Exception {
+    void leaseIsReleasedWhenTheWorkOfACancelledFutureReturns() throws Exception {
         Semaphore proceed = new Semaphore(0);
-        CountDownLatch started = new CountDownLatch(1);
-        CompletableFuture<String> discarded = new CompletableFuture<>();
-        CompletableFuture<String> future = Threads.async(
-                () -> {
-                    started.countDown();
-                    proceed.acquireUninterruptibly();
-                    return "grant";
-                },
-                discarded::complete);
-        started.await();
+        Background<String> task = inThread(() -> client.lock(name).withTtl(LONG).call(lease -> {
+            proceed.acquireUninterruptibly();
+            return "too late";
+        }));
+        eventually(proceed::hasQueuedThreads);
 
-        future.cancel(false);
+        assertTrue(task.result().cancel(true));
+        assertTrue(isLocked());
         proceed.release();
+        task.thread().join();
 
-        assertEquals("grant", discarded.get());
+        assertFalse(isLocked());
     }
 
     @Test

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +20,7 @@ class PrimitivesTest extends TestService {
     @Test
     void counterIsExactAcrossTheWhole64BitRange() throws Exception {
         Counter counter = client.counter(name);
-        CompletableFuture<Counter.State> reached = counter.awaitAtLeastAsync(Long.MAX_VALUE, LONG);
+        Future<Counter.State> reached = inThread(() -> counter.awaitAtLeast(Long.MAX_VALUE, LONG)).result();
 
         assertEquals(Long.MAX_VALUE - 1, counter.withInitial(Long.MAX_VALUE - 2).increment());
         assertThrows(CounterOutOfRangeException.class, () -> counter.withBounds(0, Long.MAX_VALUE - 1).increment());

@@ -242,7 +242,7 @@ class QueueTest extends TestService {
         String id = queue.enqueue(new Mail("ann"), options).messageId();
         assertThrows(QueueFullException.class, () -> queue.enqueue(new Mail("bob")));
 
-        Message<Mail> first = queue.dequeueAsync(1, LONG, LONG).get().get(0);
+        Message<Mail> first = queue.dequeue(1, LONG, LONG).get(0);
         assertEquals(3, first.priority());
         first.extend();
         first.nack("no paper");

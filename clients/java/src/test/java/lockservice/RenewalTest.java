@@ -34,7 +34,7 @@ class RenewalTest extends TestService {
         try (FakeService service = new FakeService(script);
                 LockServiceClient holder = service.client().build()) {
             CountDownLatch lost = new CountDownLatch(1);
-            Lease lease = holder.lock(name).acquireAsync().get();
+            Lease lease = holder.lock(name).acquire();
             lease.onLost(lost::countDown);
             lost.await();
 

@@ -3,11 +3,16 @@ package lockservice;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
 
@@ -25,10 +30,19 @@ class ThreadsTest extends TestService {
             lease.onLost(callback);
             other.lock(name).forceRelease(null);
         });
-        assertKeepsLoader(callback -> {
-            client.counter(name).awaitAtLeastAsync(1, LONG).thenRun(callback);
-            other.counter(name).increment();
-        });
+    }
+
+    /** A timeout of {@code get} or of a derived stage never reaches the call, whose lease would then be renewed without a holder. */
+    @Test
+    void noHandleReturnsAFuture() {
+        List<String> methods = Stream.of(LockServiceClient.class.getMethods())
+                .flatMap(factory -> Stream.of(factory.getReturnType().getMethods()))
+                .filter(method -> Future.class.isAssignableFrom(method.getReturnType()) || method.getReturnType() == CompletionStage.class)
+                .distinct()
+                .map(Method::getName)
+                .toList();
+
+        assertEquals(List.of(), methods);
     }
 
     @Test

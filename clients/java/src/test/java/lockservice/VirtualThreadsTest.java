@@ -87,7 +87,7 @@ class VirtualThreadsTest extends WaitsTest {
             try (FakeService service = new FakeService(script);
                     LockServiceClient client = service.client().retryTimeout(LONG).build()) {
                 for (int i = 0; i < busyWaits; i++) {
-                    client.rateLimit("busy", 1, LONG).takeAsync(2, LONG);
+                    inThread(() -> client.rateLimit("busy", 1, LONG).take(2, LONG));
                 }
                 eventually(() -> service.callsTo("") == busyWaits);
                 List<Background<Object>> callers = new ArrayList<>();

@@ -37,7 +37,7 @@ class WaitsTest extends TestService {
         try (FakeService service = new FakeService(script);
                 LockServiceClient caller = service.client().build()) {
             for (int i = 0; i < 64; i++) {
-                caller.rateLimit(name, 1, LONG).takeAsync(1, LONG);
+                inThread(() -> caller.rateLimit(name, 1, LONG).take(1, LONG));
             }
             eventually(() -> service.callsTo("/take") == 64);
             Background<Lease> trying = inCaller(() -> caller.lock(name).acquire());
@@ -67,7 +67,7 @@ class WaitsTest extends TestService {
         try (FakeService service = new FakeService(script);
                 LockServiceClient caller = service.client().build()) {
             for (int i = 0; i < 128; i++) {
-                caller.lock(name).acquireAsync();
+                inThread(() -> caller.lock(name).acquire());
             }
             eventually(() -> service.callsTo("/acquire") == 128);
             Duration wait = Duration.ofMillis(300);
