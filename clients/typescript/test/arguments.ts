@@ -58,6 +58,29 @@ export function testArguments(): void {
     () => new Client({ baseUrl: "http://host" } as any),
     () => new (Client as any)("http://host", { key: "k" }),
   ];
+  // Withdrawing a cancelled call that names a lease would release that lease while it is in use.
+  const leaseIdErrors: ((client: Client) => unknown)[] = [
+    // @ts-expect-error
+    (client) => client.lock("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.tryLock("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.semaphores.acquire("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.semaphores.tryAcquire("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.elections.campaign("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.elections.tryCampaign("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.groups.join("x", { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.withLock("x", callback, { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.runWhileLeader("x", callback, { leaseId: "l" }),
+    // @ts-expect-error
+    (client) => client.once.get("x", callback, { leaseId: "l" }),
+  ];
   const rangeErrors: ((client: Client) => unknown)[] = [
     (client) => client.lock("x", { waitMs: -1 }),
     (client) => client.lock("x", { ttlMs: 1_500.5 }),
@@ -73,6 +96,7 @@ export function testArguments(): void {
 
   for (const [type, mistakes] of [
     [TypeError, typeErrors],
+    [TypeError, leaseIdErrors],
     [RangeError, rangeErrors],
   ] as const) {
     for (const mistake of mistakes) {
