@@ -154,6 +154,12 @@ internal sealed partial class QueueConsumer(
         {
             string[] ids = [.. messages.Select(message => message.LeaseId)];
             CallResult result = await leases.Calls.SendAsync(Extend(ids), giveUp).ConfigureAwait(false);
+            if (result.IsTransient)
+            {
+                // Otherwise the messages would wait for their leases to expire, which counts as a failed delivery.
+                await leases.Calls.SendAsync(Nack(ids, s_unstarted), giveUp).ConfigureAwait(false);
+            }
+
             Dictionary<string, TimeSpan?> extended = ExtendedBy(result, ids);
             countedFrom = result.SentAt;
             messages = [.. messages.Where(message => extended.ContainsKey(message.LeaseId))];
@@ -235,7 +241,7 @@ internal sealed partial class QueueConsumer(
 
             // The hold ends here. A renewal that crosses the ack finds the lease gone, and that must not be counted as a loss.
             lease.Dispose();
-            Call call = failure is null ? Ack(message) : Nack(message, failure);
+            Call call = failure is null ? Ack(message) : Nack([message.LeaseId], failure);
             await SettleAsync(call, lease, stopping).ConfigureAwait(false);
         }
         catch (Exception e)
@@ -322,11 +328,11 @@ internal sealed partial class QueueConsumer(
 
     private Call Ack(MessageReply message) => Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
 
-    private Call Nack(MessageReply message, Failure failure)
+    private Call Nack(string[] ids, Failure failure)
     {
         var request = new NackRequest
         {
-            LeaseIds = [message.LeaseId],
+            LeaseIds = ids,
             Outcome = failure.Outcome,
             DelayMs = (long?)failure.Delay?.TotalMilliseconds,
             Reason = failure.Reason,

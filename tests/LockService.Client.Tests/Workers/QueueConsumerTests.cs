@@ -274,6 +274,33 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
     }
 
     [Fact]
+    public async Task Message_whose_lease_cannot_be_extended_after_a_long_poll_is_released()
+    {
+        using var requests = new Interceptor { FailsExtensions = true };
+        await using var client = new FakeTimeClient(new LockServiceOptions { Url = service.Address, Handler = requests });
+        var options = new ConsumerOptions { Lease = TimeSpan.FromMinutes(2) };
+        int deliveries = 0;
+        Task consuming = client.Queues.ConsumeAsync(
+            _queue,
+            (message, _) =>
+            {
+                deliveries = message.DeliveryCount;
+                return _stop.CancelAsync();
+            },
+            options,
+            _stop.Token
+        );
+
+        await Eventually.TrueAsync("the consumer polls", () => requests.HasPolled);
+        client.Clock.Advance(TimeSpan.FromSeconds(20));
+        await _client.Queues.EnqueueAsync(_queue, 1);
+
+        await Eventually.CompletesAsync("the next poll gets the message", consuming);
+        Assert.Single(requests.Nacks);
+        Assert.Equal(1, deliveries);
+    }
+
+    [Fact]
     public async Task Message_is_redelivered_after_a_failure_and_acknowledged_after_a_success()
     {
         await _client.Queues.EnqueueAsync("mail", new JsonText("{\"to\":\"ada\"}"u8.ToArray()));
@@ -345,7 +372,9 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
                 handled.TrySetResult();
                 return Task.CompletedTask;
             },
-            cancellationToken: stop.Token
+            // A shorter lease would be extended after the outage, and a busy machine can take longer for that than the retry timeout.
+            new ConsumerOptions { Lease = TimeSpan.FromHours(1) },
+            stop.Token
         );
         long start = TimeProvider.System.GetTimestamp();
         await Eventually.TrueAsync("a call has given up", () => TimeProvider.System.GetElapsedTime(start) > retryTimeout * 3);
@@ -395,12 +424,23 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
         /// <summary>Reports every lease as lost, although the service would still accept an ack.</summary>
         internal bool RejectsExtensions { get; set; }
 
+        /// <summary>Fails every extension, with a <c>Retry-After</c> beyond the retry timeout.</summary>
+        internal bool FailsExtensions { get; init; }
+
+        internal bool HasPolled { get; private set; }
+
         /// <summary>Cancelled after the service has leased a message, but before the client sees the response.</summary>
         internal CancellationTokenSource? CancelOnDelivery { get; init; }
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             string action = request.RequestUri!.Segments[^1];
+            HasPolled |= action == "dequeue";
+            if (action == "extend" && FailsExtensions)
+            {
+                return FakeService.Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.Overloaded, retryAfterMs: 60_000);
+            }
+
             if (action == "extend" && RejectsExtensions)
             {
                 return FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost);
