@@ -52,7 +52,8 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     public async Task Attempt_timeout_grows_until_a_slow_server_can_complete_the_handshake()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
-        using var end = new ManualResetEventSlim();
+        // A spinning wait yields the CPU many times. On a busy machine that takes so long that every wait would count as a stall.
+        using var end = new ManualResetEventSlim(initialState: false, spinCount: 0);
         for (int i = 0; i < 20; i++)
         {
             _ = proxy.RewriteNextConnectResponse(response =>
