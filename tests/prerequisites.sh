@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the integration tests need in addition to the .NET SDK. tests/run.sh calls it; it does nothing when all is present.
 #
-#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine and current runtimes, and --deploy the container and Kubernetes tools
+#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine and other runtimes, and --deploy the container and Kubernetes tools
 #
 # Debian packages are installed system-wide, which needs root or sudo. Programs that Debian 12 lacks go into artifacts/.
 set -euo pipefail
@@ -129,6 +129,7 @@ case ${1:-} in
     install_conda runtimes/node node nodejs
     install_conda runtimes/deno deno deno
     install_conda runtimes/python python3 python httpx pytest
+    install_conda runtimes/dotnet ../lib/dotnet/dotnet "dotnet-sdk=$(jq -r .sdk.version global.json)" dotnet-aspnetcore=10.0.0
     ;;
   --deploy)
     install_packages "$packages$deploy_packages"

@@ -54,6 +54,23 @@ jobs:
         shell: bash
         run: echo "::warning::The tests failed on $RUNNER_OS. See this job's log."
 
+  # Linux distributions ship only the SDK's first feature band.
+  oldest-sdk:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Accept only the SDK that global.json names
+        run: |
+          jq '.sdk.rollForward = "disable"' global.json > exact.json
+          mv exact.json global.json
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: dotnet test
+
   format:
     runs-on: ubuntu-latest
     timeout-minutes: 10

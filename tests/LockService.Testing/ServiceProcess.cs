@@ -107,10 +107,9 @@ public sealed class ServiceProcess : TestService
     public static ProcessStartInfo StartInfo(string executable, IEnumerable<string> environment, IEnumerable<string> arguments) =>
         ChildProcess.StartInfo([.. IsNative(executable) ? OrdinaryUser.Around(environment) : environment, executable, .. arguments]);
 
-    /// <summary>Removes variables that the service would misread: the tests' own settings, and the hint that it runs in a container.</summary>
+    /// <summary>Removes the tests' own variables, which the service would reject as misspelled settings.</summary>
     public static void HideTestVariables(ProcessStartInfo start)
     {
-        start.Environment.Remove("DOTNET_RUNNING_IN_CONTAINER");
         string[] names = [.. start.Environment.Keys.Where(name => name.StartsWith("LOCKSERVICE_", StringComparison.OrdinalIgnoreCase))];
         foreach (string name in names)
         {

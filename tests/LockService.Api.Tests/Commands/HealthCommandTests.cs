@@ -28,7 +28,7 @@ public sealed class HealthCommandTests
         Assert.Equal(
             new(0, "", ""),
             await ServiceCommand.RunAsync(
-                [$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1"],
+                [$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1", "no_proxy=", "NO_PROXY="],
                 "health"
             )
         );
