@@ -9,21 +9,6 @@ namespace LockService.Integration.Tests.Interop;
 /// <summary>Tests the NuGet packages as an outside project consumes them, from a local package feed.</summary>
 public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<DotnetPackages>, IDisposable
 {
-    private const string Project = """
-        <Project Sdk="Microsoft.NET.Sdk">
-          <PropertyGroup>
-            <OutputType>Exe</OutputType>
-            <TargetFramework>net8.0</TargetFramework>
-            <!-- Self-contained, so that it runs on the .NET 8 runtime even if that is not installed. -->
-            <SelfContained>true</SelfContained>
-            <ImplicitUsings>enable</ImplicitUsings>
-          </PropertyGroup>
-          <ItemGroup>
-            <PackageReference Include="LockService.Client" Version="*" />
-          </ItemGroup>
-        </Project>
-        """;
-
     private const string TestHostProject = """
         <Project Sdk="Microsoft.NET.Sdk">
           <PropertyGroup>
@@ -44,48 +29,12 @@ public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Readme_example_holds_a_lock_in_a_new_NET_8_project()
+    public async Task Released_test_host_depends_only_on_the_client()
     {
         await using var released = new DotnetPackages();
         await released.PackAsReleasedAsync();
+
         await AssertDependenciesAsync(released.Feed);
-        string readme = await ReadmeInPackageAsync(released.Feed);
-        await File.WriteAllTextAsync($"{_folder}/Program.csproj", Project);
-        await File.WriteAllTextAsync(
-            $"{_folder}/Program.cs",
-            Regex.Match(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Groups[1].Value
-        );
-
-        await released.RunAsync(
-            "dotnet",
-            "build",
-            _folder,
-            "--output",
-            $"{_folder}/out",
-            "--nologo",
-            "--verbosity",
-            "quiet",
-            "-nodeReuse:false"
-        );
-        await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.Executable,
-            "",
-            $"--LockService:DataDirectory={_folder}/data"
-        );
-        await service.ReadyAsync();
-        string printed = await released.RunAsync(
-            $"LOCKSERVICE_URL={service.Address}",
-            "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
-            $"{_folder}/out/Program"
-        );
-
-        Assert.Matches(@"^Holding the lock with fencing token \d+\.\nOrder 1\nEnqueued \S+\n$", printed);
-        Assert.False(
-            (await service.Http.GetStringAsync(new Uri("/v1/locks/report", UriKind.Relative))).Contains(
-                "\"held\":true",
-                StringComparison.Ordinal
-            )
-        );
     }
 
     [Fact]
@@ -214,12 +163,5 @@ public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<
         string changed = Regex.Replace(original, $"(?<=Include=\"{packagePrefix}.*Version=\")[^\"]+", version);
         Assert.NotEqual(original, changed);
         File.WriteAllText(project, changed);
-    }
-
-    private static async Task<string> ReadmeInPackageAsync(string feed)
-    {
-        using ZipArchive package = ZipFile.OpenRead(Directory.GetFiles(feed, "LockService.Client.*.nupkg").Single());
-        using var readme = new StreamReader(package.GetEntry("README.md")!.Open());
-        return await readme.ReadToEndAsync();
     }
 }

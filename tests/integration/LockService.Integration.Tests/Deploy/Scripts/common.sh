@@ -33,6 +33,12 @@ fails_with() {
   return 1
 }
 
+# copy_repository DIRECTORY: copies the files of a fresh clone, with the uncommitted changes.
+copy_repository() {
+  mkdir -p "$1"
+  git -C "$REPOSITORY" ls-files -z --cached --others --exclude-standard | tar -C "$REPOSITORY" --null -T - -c | tar -C "$1" -x
+}
+
 # Prints the URL of the Debian archive that this machine uses.
 debian_archive() {
   # shellcheck disable=SC2016 # apt-get expands REPO_URI.

@@ -3,7 +3,7 @@
 # tests have already built, which saves minutes.
 cp -r "$REPOSITORY/deploy" .
 if [[ $1 == real ]]; then
-  git -C "$REPOSITORY" ls-files -z --cached --others --exclude-standard | tar -C "$REPOSITORY" --null -T - -c | tar -x
+  copy_repository .
 else
   mkdir bin
   cat > bin/dotnet << END
