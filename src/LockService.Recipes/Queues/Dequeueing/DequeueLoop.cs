@@ -51,8 +51,8 @@ internal sealed class DequeueLoop(
 )
 {
     /// <summary>
-    /// The maximum number of messages leased in one write. At two operations per message, this leaves space in the commit batch for other
-    /// writes.
+    /// The maximum number of messages leased in one write. It also limits one response. A delivery in a group takes four operations,
+    /// and a commit batch has space for 400.
     /// </summary>
     private const int MaxTaken = 90;
 
