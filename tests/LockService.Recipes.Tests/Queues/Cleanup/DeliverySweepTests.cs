@@ -1,4 +1,5 @@
 using System.Text;
+using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Cleanup;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
@@ -7,6 +8,7 @@ using LockService.Store.Instances;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Testing.TestMessages;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Cleanup;
@@ -122,4 +124,20 @@ public sealed class DeliverySweepTests
             await cluster.PassAsync(s_second + s_late);
             Assert.Equal(1, await queue.CountAsync(QueueFolder.Returned));
         });
+
+    [Fact]
+    public Task Sweep_does_not_revive_a_dead_letter_that_it_has_listed_as_leased() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 6, async (slow, fast, pause) =>
+            {
+                string id = (await PutAsync(fast.Queues, Message(1)))[0];
+                string[] lease = await LeaseAsync(fast.Queues);
+
+                Task sweep = slow.Get<DeliverySweep>().SweepAsync(default);
+                await cluster.PassAsync(pause);
+                Assert.Empty(await fast.Queues.NackAsync("q", lease, null, default, outcome: DeliveryEnd.Rejected));
+                await sweep;
+                await cluster.PassAsync(s_second / 2);
+
+                Assert.Equal(MessageState.Dead, (await fast.Queues.Messages.FindAsync("q", id, default))!.State);
+            }));
 }

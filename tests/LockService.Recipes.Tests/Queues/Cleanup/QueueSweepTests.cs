@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Reflection;
 using System.Text;
 using LockService.Recipes.Queues;
@@ -6,13 +7,16 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
+using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Cleanup;
 
-/// <summary>Tests that <see cref="QueueSweep"/> leaves no expired message in ZooKeeper, and no deleted queue in memory.</summary>
-public sealed class QueueSweepTests
+/// <summary>Tests that <see cref="QueueSweep"/> removes expired messages and deleted queues, and keeps the queues that exist.</summary>
+public sealed class QueueSweepTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualCluster).Assembly];
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
@@ -54,6 +58,41 @@ public sealed class QueueSweepTests
                 TestMessages.Number(Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, CancellationToken.None)))
             );
         });
+
+    [Fact]
+    public async Task Sweep_keeps_a_queue_whose_tail_a_lagging_server_reports_as_missing()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await PutAsync(instance.Queues, Message(1));
+        Task rewritten = instance.Proxy.RewriteNextReply(AsNoNode, RequestKind.GetData);
+
+        await instance.Get<QueueSweep>().SweepAsync(default);
+
+        await Eventually.CompletesAsync("the tail was reported as missing", rewritten);
+        Assert.Equal(1, await instance.Queue.CountAsync(QueueFolder.Messages));
+
+        static byte[] AsNoNode(byte[] reply)
+        {
+            // A reply's header consists of the xid, the zxid and the error code.
+            byte[] header = reply[..(sizeof(int) + sizeof(long) + sizeof(int))];
+            BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(^sizeof(int)), (int)ErrorCode.NoNode);
+            return header;
+        }
+    }
+
+    [Fact]
+    public Task Sweep_skips_a_deduplication_key_that_is_deleted_after_it_was_listed() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 12, async (slow, fast, pause) =>
+            {
+                await PutAsync(fast.Queues, Message(1) with { DeduplicationKey = "k" });
+                string key = Deduplication.PathOf(await TreeAsync(cluster), "k");
+
+                Task sweep = slow.Get<QueueSweep>().SweepAsync(default);
+                await cluster.PassAsync(pause);
+                await cluster.Observer.DeleteAsync(key);
+
+                Assert.Null(await Record.ExceptionAsync(() => sweep));
+            }));
 
     /// <summary>All strings that are reachable from an object.</summary>
     private static HashSet<string> StringsIn(object root)

@@ -1,3 +1,4 @@
+using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Deliveries;
@@ -13,11 +14,12 @@ using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Deliveries;
 
-/// <summary>Tests that <see cref="DeliveryLifecycle"/> keeps the timer of a message correct when a commit is reported late.</summary>
+/// <summary>Tests that <see cref="DeliveryLifecycle"/> keeps the timer of a message correct despite races and late commits.</summary>
 public sealed class DeliveryLifecycleTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -92,5 +94,48 @@ public sealed class DeliveryLifecycleTests
                     .Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(10), s_lease, CancellationToken.None))
                     .DeliveryCount
             );
+        });
+
+    [Fact]
+    public Task Extension_that_succeeds_during_an_expiry_keeps_the_lease() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 4, async (slow, fast, pause) =>
+            {
+                await PutAsync(slow.Queues, Message(1));
+                string[] lease = await LeaseAsync(slow.Queues, lease: s_second);
+                await cluster.PassAsync(s_second + pause);
+
+                IReadOnlyList<string> lost = await fast.Queues.ExtendAsync("q", lease, s_hour, default);
+                await cluster.PassAsync(s_second);
+
+                Assert.Equal(lost, await fast.Queues.AckAsync("q", lease, default));
+            }));
+
+    [Fact]
+    public Task Dequeue_that_loses_a_message_does_not_apply_its_shorter_lease_to_the_winner() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await PutAsync(a, Message(1), Message(2));
+            await LeaseAsync(a);
+            string[] winner = await LeaseAsync(b);
+
+            Assert.Empty(await a.DequeueAsync("q", 1, 5 * s_second, s_second, default));
+
+            Assert.Empty(await b.AckAsync("q", winner, default));
+        });
+
+    [Fact]
+    public Task Acknowledgement_frees_the_timer_of_its_lease() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await PutAsync(instance.Queues, Message(1));
+            string[] lease = await LeaseAsync(instance.Queues);
+            string path = Assert.Single(await new QueueNodes(cluster.Observer, "q").PathsAsync(QueueFolder.Deliveries));
+            Assert.True(instance.Get<LeaseExpiryTable>().IsTracked(path));
+
+            Assert.Empty(await instance.Queues.AckAsync("q", lease, default));
+
+            Assert.False(instance.Get<LeaseExpiryTable>().IsTracked(path));
         });
 }

@@ -1,9 +1,15 @@
+using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
+using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
+using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Deliveries;
 
@@ -82,5 +88,47 @@ public sealed class DeliveryOperationsTests
             await queues.ExtendAsync("q", leases, s_second, default);
 
             Assert.Empty(await queues.DequeueAsync("q", 1, 5 * s_second, s_hour, default));
+        });
+
+    [Fact]
+    public Task Lease_id_with_another_incarnation_acknowledges_nothing() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await PutAsync(queues, Message(1));
+            string[] lease = await LeaseAsync(queues);
+            DeliveryId other = DeliveryId.Parse(lease[0])!.Value with { Incarnation = "0123456789abcdef" };
+
+            Assert.Single(await queues.AckAsync("q", [other.ToLeaseId()], default));
+            Assert.Empty(await queues.AckAsync("q", lease, default));
+        });
+
+    [Fact]
+    public Task Lease_is_reported_as_lost_while_the_messages_of_its_deleted_queue_are_still_stored() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await PutAsync(instance.Queues, Message(1));
+            string[] lease = await LeaseAsync(instance.Queues);
+            QueueTree tree = await TreeAsync(cluster);
+
+            // Wait until the instance has stopped watching the queue.
+            await cluster.PassAsync(5 * s_second);
+            await cluster.Observer.CommitAsync(new Transaction().Delete(tree.Tail).Delete(tree.Pointer));
+
+            Assert.Equal(lease, await instance.Queues.AckAsync("q", lease, default));
+        });
+
+    [Fact]
+    public Task Transaction_is_rejected_if_it_acknowledges_a_lease_twice_or_after_its_end() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await PutAsync(instance.Queues, Message(1));
+            var ack = new TransactionOperation.Ack("q", await LeaseAsync(instance.Queues));
+
+            Assert.IsType<TransactionAnswer.Rejected>(await instance.Transactions.RunAsync([], [ack, ack], [], null, default));
+            Assert.IsType<TransactionAnswer.Done>(await instance.Transactions.RunAsync([], [ack], [], null, default));
+            Assert.IsType<TransactionAnswer.Rejected>(await instance.Transactions.RunAsync([], [ack], [], null, default));
         });
 }

@@ -3,8 +3,10 @@ using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Instances;
 using LockService.Testing;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Expiry;
@@ -188,4 +190,61 @@ public sealed class DelayTimersTests(ZooKeeperFixture zookeeper) : IClassFixture
 
         Assert.Equal(Enumerable.Range(1, delays), delivered.Order());
     }
+
+    [Theory]
+    [InlineData(60, MessageState.Delayed)]
+    [InlineData(0, MessageState.Leased)]
+    public Task Timer_of_a_replaced_delay_ends_neither_the_new_delay_nor_a_lease(int newSeconds, MessageState expected) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            string id = (await PutAsync(queues, Message(1) with { Delay = TimeSpan.FromSeconds(1) }))[0];
+            await queues.Messages.ChangeAsync("q", id, TimeSpan.FromSeconds(newSeconds), null, null, default);
+            await NumbersAsync(queues);
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+
+            Assert.Equal(expected, (await queues.Messages.FindAsync("q", id, default))!.State);
+        });
+
+    [Fact]
+    public Task Delay_that_elapses_during_an_outage_ends_afterwards_without_a_sweep() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = StartWithClock(cluster, network);
+            await PutAsync(instance.Queues, Message(1) with { Delay = TimeSpan.FromSeconds(1) });
+
+            network.Refuse(TimeSpan.FromSeconds(6));
+            network.Cut();
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal([1], await NumbersAsync(instance.Queues));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Instance_that_has_just_started_neither_stores_nor_shows_a_wrong_due_time(bool nacksAtNewInstance) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance old = StartWithClock(cluster);
+            string id = (await PutAsync(old.Queues, Message(1) with { DeduplicationKey = "starts the clock" }))[0];
+            string[] lease = await LeaseAsync(old.Queues);
+            await cluster.PassAsync(TimeSpan.FromSeconds(20));
+            await using CoordinationInstance fresh = cluster.StartWithoutSweeps();
+
+            Task<ListedMessage?> finding = NackAndFindAsync();
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
+            fresh.Get<SharedClock>().Start(() => false);
+
+            ListedMessage message = (await finding)!;
+            Assert.Equal(20 + 60, (message.AvailableAt!.Value - message.EnqueuedAt).TotalSeconds, tolerance: 2);
+
+            async Task<ListedMessage?> NackAndFindAsync()
+            {
+                Assert.Empty(await (nacksAtNewInstance ? fresh : old).Queues.NackAsync("q", lease, TimeSpan.FromSeconds(60), default));
+                return await fresh.Queues.Messages.FindAsync("q", id, default);
+            }
+        });
 }

@@ -5,7 +5,11 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Instances;
+using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Expiry;
 
@@ -197,6 +201,94 @@ public sealed class MessageTtlTests
             Assert.Equal(600, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
             await cluster.PassAsync(s_ttl);
             Assert.Equal(0, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
+        });
+
+    [Fact]
+    public Task Message_that_expires_during_an_outage_is_deleted_afterwards() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = StartWithClock(cluster, network);
+            await PutAsync(instance.Queues, Message(1) with { TimeToLive = TimeSpan.FromSeconds(1) });
+
+            network.Refuse(TimeSpan.FromSeconds(6));
+            network.Cut();
+            await cluster.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal(0, await new QueueNodes(cluster.Observer, "q").CountAsync(QueueFolder.Messages));
+        });
+
+    [Fact]
+    public Task Leased_message_past_its_ttl_stays_visible_and_keeps_its_deduplication_key() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            string id = await ArrangeAsync(queues, "ready");
+            await LeaseAsync(queues);
+
+            await cluster.PassAsync(s_afterTtl);
+
+            Assert.Single((await queues.Messages.ListAsync("q", MessageState.Leased, "", 10, default))!.Items);
+            Assert.Equal(MessageChangeResult.Leased, await queues.Messages.RemoveAsync("q", id, isForced: false, null, default));
+            Assert.Equal([id], await PutAsync(queues, Grouped(2) with { DeduplicationKey = "k" }));
+        });
+
+    [Fact]
+    public Task Message_that_is_leased_after_its_segment_was_listed_for_expiry_is_not_deleted() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            CoordinationInstance instance = cluster.Start(network: network);
+            QueueRecipe other = cluster.Start().Queues;
+            await PutAsync(other, Message(1) with { TimeToLive = s_ttl });
+            QueueTree tree = await TreeAsync(cluster);
+            await cluster.PassAsync(s_ttl - TimeSpan.FromMilliseconds(200));
+            network.Stall(TimeSpan.FromMilliseconds(500), ProxyDirections.ToClient);
+
+            Task<int> expiring = instance.Get<TtlTimers>().ExpireNowAsync(tree, new SegmentName(0, 0), default);
+            string[] lease = await LeaseAsync(other);
+
+            Assert.Equal(1, await expiring);
+            Assert.Empty(await other.AckAsync("q", lease, default));
+        });
+
+    [Fact]
+    public Task Expired_message_is_deleted_although_another_one_in_the_same_write_has_just_been_deleted() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 5, async (slow, fast, pause) =>
+            {
+                NewMessage expiring = Message(1) with { TimeToLive = TimeSpan.FromMilliseconds(500) };
+                await PutAsync(slow.Queues, expiring, expiring);
+                var nodes = new QueueNodes(cluster.Observer, "q");
+                string path = (await nodes.PathsAsync(QueueFolder.Messages))[0];
+                await cluster.PassAsync(expiring.TimeToLive.Value + pause);
+
+                // An instance would start a timer of its own. This deletion may come too late, so its result is ignored.
+                await cluster.Observer.CommitAsync(new Transaction().Delete(path));
+                await cluster.PassAsync(s_late);
+
+                Assert.Equal(0, await nodes.CountAsync(QueueFolder.Messages));
+            }));
+
+    /// <summary>Two batches of 60 are more than the cache holds for one group.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(60)]
+    public Task Cached_messages_that_have_expired_but_cannot_be_deleted_are_skipped(int batchSize) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            NewMessage[] batch = [.. Enumerable.Repeat(Grouped(1) with { TimeToLive = s_ttl }, batchSize)];
+            await PutAsync(queues, [Message(0) with { TimeToLive = s_ttl }, .. batch]);
+            await PutAsync(queues, [.. batch, Grouped(2)]);
+            Assert.Empty(await queues.NackAsync("q", await LeaseAsync(queues), TimeSpan.Zero, default));
+            await cluster.Observer.AllowOnlyAsync(
+                (await TreeAsync(cluster)).Segment(QueueFolder.Messages, new SegmentName(0, 0)),
+                Permissions.All & ~Permissions.Delete
+            );
+
+            await cluster.PassAsync(s_afterTtl);
+
+            Assert.Equal([2], await NumbersAsync(queues));
         });
 
     /// <summary>
