@@ -6,6 +6,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Testing;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Dequeueing;
@@ -199,5 +200,77 @@ public sealed class DequeueLoopTests
             await cluster.PassAsync(TimeSpan.FromSeconds(15));
 
             Assert.Empty(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(3), s_lease, CancellationToken.None));
+        });
+
+    [Fact]
+    public Task Empty_result_is_confirmed_by_a_quorum() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await PutAsync(instance.Queues, Message(1));
+            await LeaseAsync(instance.Queues);
+            network.StallAtNext(RequestKind.Sync, TimeSpan.FromMilliseconds(100));
+
+            Assert.Empty(await NumbersAsync(instance.Queues));
+
+            Assert.False(network.IsFaultWaiting);
+        });
+
+    [Theory]
+    [InlineData(DeliveryEnd.Failed)]
+    [InlineData(DeliveryEnd.Released)]
+    public Task Returned_message_goes_to_only_one_of_two_concurrent_dequeues(DeliveryEnd outcome) =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 7, async (slow, fast, pause) =>
+            {
+                await PutAsync(slow.Queues, Message(1));
+                Assert.Empty(await fast.Queues.NackAsync("q", await LeaseAsync(fast.Queues), TimeSpan.Zero, default, outcome: outcome));
+
+                Task<List<int>> first = NumbersAsync(slow.Queues);
+                await cluster.PassAsync(pause);
+                List<int> second = await NumbersAsync(fast.Queues);
+
+                Assert.Equal([1], second.Concat(await first));
+            }));
+
+    [Fact]
+    public Task No_dequeue_is_empty_if_the_confirming_read_finds_more_messages_than_one_write_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            (QueueRecipe stale, QueueRecipe other) = (cluster.Start(network: network).Queues, cluster.Start().Queues);
+            await ConfigureAsync(other, new QueueSettings());
+            TimeSpan wait = TimeSpan.FromMilliseconds(200);
+            Task<IReadOnlyList<LeasedMessage>[]> batches = Task.WhenAll(
+                stale.DequeueAsync("q", 90, wait, s_lease, default),
+                stale.DequeueAsync("q", 90, wait, s_lease, default)
+            );
+
+            // The messages arrive after the last unconfirmed read of the two dequeues, while its reply is held up.
+            await cluster.PassAsync(wait / 2);
+            network.Stall(2 * wait, ProxyDirections.ToClient);
+            await cluster.PassAsync(wait);
+            await other.EnqueueAsync("q", TestMessages.Bodies(new int[100]), default);
+
+            Assert.Equal([90, 10], (await batches).Select(batch => batch.Count));
+        });
+
+    [Fact]
+    public Task Dequeue_that_loses_the_last_message_after_its_confirming_read_finds_one_that_was_returned_meanwhile() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe slow, QueueRecipe fast) = (cluster.StartDistant(1, latencyMs: 20)[0].Queues, cluster.Start().Queues);
+            await PutAsync(slow, Message(1));
+            string[] lease = await LeaseAsync(slow);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
+            string id = (await PutAsync(fast, Message(2)))[0];
+            Task<List<int>> dequeue = NumbersAsync(slow);
+
+            // After two round trips, the dequeue has read the tail and listed message 2, but has not leased it.
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(80));
+            Assert.Empty(await fast.NackAsync("q", lease, TimeSpan.Zero, default));
+            Assert.Equal(MessageChangeResult.Done, await fast.Messages.RemoveAsync("q", id, isForced: false, null, default));
+
+            Assert.Equal([1], await dequeue);
         });
 }

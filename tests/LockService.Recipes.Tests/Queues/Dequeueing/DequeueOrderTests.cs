@@ -1,8 +1,10 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 
 namespace LockService.Recipes.Tests.Queues.Dequeueing;
 
@@ -151,6 +153,96 @@ public sealed class DequeueOrderTests
 
             Assert.Equal(16, first.Count);
             Assert.Equal(ids, first.Concat(second).Select(message => message.MessageId));
+        });
+
+    [Fact]
+    public Task Local_enqueue_does_not_overtake_an_earlier_one_at_another_instance() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await EnqueueAsync(a, Message(0));
+            await DequeueAsync(a);
+
+            await EnqueueAsync(b, Message(1));
+            await EnqueueAsync(a, Message(2), Message(3));
+
+            Assert.Equal([1], await NumbersAsync(a, max: 1));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Message_that_is_enqueued_during_a_dequeue_does_not_overtake_a_higher_priority_of_its_group(bool usesIndex) =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 10, async (slow, fast, pause) =>
+            {
+                if (usesIndex)
+                {
+                    await EnqueueAsync(slow.Queues, Message(-1, "blocked", priority: 1), Message(-2, "blocked", priority: 1));
+                    await DequeueAsync(fast.Queues);
+                }
+
+                await EnqueueAsync(slow.Queues, Message(0));
+
+                Task<List<int>> dequeue = NumbersAsync(slow.Queues, max: 2);
+                await cluster.PassAsync(pause);
+                await EnqueueAsync(fast.Queues, Message(1, "group", priority: 5), Message(2, "group"));
+
+                Assert.DoesNotContain(2, await dequeue);
+            }));
+
+    [Fact]
+    public Task Group_keeps_its_position_after_another_instance_took_the_cached_message_before_it() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await EnqueueAsync(a, Message(0), Message(1), Message(2, "group"), Message(3));
+            await DequeueAsync(a);
+            await DequeueAsync(b);
+
+            Assert.Equal([2, 3], await NumbersAsync(a));
+        });
+
+    [Fact]
+    public Task Higher_priority_is_next_in_a_group_with_more_messages_than_the_cache_holds() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await EnqueueAsync(queues, Message(0, "group"));
+            string[] first = await LeaseAsync(queues);
+            await EnqueueAsync(queues, [.. Enumerable.Repeat(Message(2, "group"), 100)]);
+            await EnqueueAsync(queues, Message(1, "group", priority: 5));
+
+            Assert.Empty(await queues.AckAsync("q", first, default));
+
+            Assert.Equal([1], await NumbersAsync(queues));
+        });
+
+    [Fact]
+    public Task Released_message_that_blocks_a_higher_priority_of_its_group_keeps_its_own_position() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await EnqueueAsync(a, Message(0), Message(1, "group"));
+            Assert.Empty(await a.NackAsync("q", await LeaseAsync(a, count: 2), null, default, outcome: DeliveryEnd.Released));
+            await EnqueueAsync(a, Message(2, "group", priority: 5));
+
+            Assert.Equal([0], await NumbersAsync(b, max: 1));
+            Assert.Equal([1], await NumbersAsync(b));
+        });
+
+    [Fact]
+    public Task Search_across_many_segments_is_not_misled_by_those_of_a_higher_priority() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await EnqueueAsync(a, Message(2));
+
+            // Advancing the tail stands in for thousands of acknowledged messages.
+            var tail = new TailRecord { Next = [.. Enumerable.Repeat(3L * SegmentName.Size, MessageName.Priorities)] };
+            await cluster.Observer.SetDataAsync((await TreeAsync(cluster)).Tail, tail.ToBytes(), -1);
+            await EnqueueAsync(a, Message(1, priority: 5), Message(3));
+
+            Assert.Equal([1, 2, 3], await NumbersAsync(b));
         });
 
     private static NewMessage Message(int number, string? group = null, int priority = 0) =>

@@ -1,5 +1,7 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
@@ -197,6 +199,33 @@ public sealed class MessageGroupsTests
                 )
             );
         });
+
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(101, 8)]
+    public void Group_holds_100_messages_or_8_once_10000_are_held_and_drops_the_rest(int groupCount, int expected)
+    {
+        var groups = new MessageGroups();
+        MessageName head = default;
+        for (int group = 0; group < groupCount; group++)
+        {
+            head = new MessageName(0, 0, 0, $"{group}");
+            groups.SetHead(head);
+            for (int number = 1; number <= 101; number++)
+            {
+                groups.Hold(new ReadyMessage(head with { Number = number }, null));
+            }
+        }
+
+        Assert.False(groups.Drops(head.Group!, new SegmentName(0, 0)));
+        Assert.True(groups.Drops(head.Group!, new SegmentName(0, 1)));
+        while (groups.TryAdvance(head, out ReadyMessage? next))
+        {
+            head = Assert.NotNull(next).Name;
+        }
+
+        Assert.Equal(expected, head.Number);
+    }
 
     private static NewMessage Message(int number, string? group) => new(TestMessages.Bodies(number)[0]) { GroupId = group };
 }

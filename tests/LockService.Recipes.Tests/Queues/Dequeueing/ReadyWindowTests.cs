@@ -12,6 +12,7 @@ using LockService.Store.Background;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 
 namespace LockService.Recipes.Tests.Queues.Dequeueing;
 
@@ -25,8 +26,10 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
     private readonly QueueInbox _inbox = new();
 
-    [Fact]
-    public async Task Own_nack_reported_after_a_refresh_does_not_hide_a_nack_by_another_instance()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Own_nack_reported_after_a_refresh_does_not_hide_a_nack_by_another_instance(bool isApplied)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1, 2), default);
@@ -38,6 +41,11 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         _inbox.Post(
             new QueueUpdate.Returned(tree.Incarnation, [], [], (await instance.Direct.ExistsAsync(tree.Returns))!.Value.ModifiedZxid)
         );
+        if (isApplied)
+        {
+            window.CatchUp();
+        }
+
         MessageName first = Assert.Single(await TakeAsync(instance, window)).Name;
         await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, default);
         await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
@@ -58,7 +66,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
             Secret = "",
             BlocksGroup = true,
         };
-        var deleted = new MessageName(0, 7, 0);
+        var deleted = new MessageName(0, 0, 0);
         Stat returned = await instance.Direct.SetDataAsync(tree.Returns, default, -1);
         _inbox.Post(
             new QueueUpdate.Returned(
@@ -144,6 +152,42 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
 
             Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(1), s_lease, default));
         });
+
+    [Fact]
+    public async Task Late_updates_of_a_deleted_queue_add_no_message_to_its_successor()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+        ReadyWindow window = await OpenAsync(instance);
+        Assert.Single(await TakeAsync(instance, window));
+        var enqueued = new EnqueuedMessage(new MessageName(0, 1, 0), new(default, 0, null, null), TimeSpan.Zero, null);
+
+        _inbox.Post(new QueueUpdate.Enqueued("deleted", [enqueued], 0));
+        _inbox.Post(new QueueUpdate.Returned("deleted", [new ReadyMessage(new MessageName(0, 0, 0), null)], [], long.MaxValue));
+        window.CatchUp();
+
+        Assert.Empty(await TakeAsync(instance, window));
+    }
+
+    [Fact]
+    public async Task Window_caches_at_most_4096_enqueued_messages_and_4_MiB_of_their_bodies()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await ConfigureAsync(instance.Queues, new QueueSettings());
+        ReadyWindow window = await OpenAsync(instance);
+        var content = new MessageContent(new byte[256 * 1024], 0, null, null);
+
+        for (int number = 0; number < 5_000; number++)
+        {
+            var message = new EnqueuedMessage(new MessageName(0, number, 0), content, TimeSpan.Zero, null);
+            _inbox.Post(new QueueUpdate.Enqueued(window.Tail!.Tree.Incarnation, [message], 0));
+            window.CatchUp();
+        }
+
+        List<ReadyMessage> cached = window.Take(5_000, retriesFirst: false, out WindowGap? toLoad);
+        Assert.Equal((4_096, 16), (cached.Count, cached.Count(message => message.Content is not null)));
+        Assert.NotNull(toLoad);
+    }
 
     private async Task<ReadyWindow> OpenAsync(TestInstance instance)
     {

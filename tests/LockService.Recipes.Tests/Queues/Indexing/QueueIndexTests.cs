@@ -9,6 +9,7 @@ using LockService.Store.Background;
 using LockService.Store.Documents;
 using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 
 namespace LockService.Recipes.Tests.Queues.Indexing;
 
@@ -162,7 +163,7 @@ public sealed class QueueIndexTests
     public Task Expired_blocker_unblocks_its_group_although_the_instance_with_its_timer_has_stopped() =>
         Scenario.RunAsync(async cluster =>
         {
-            CoordinationInstance indexed = cluster.Start(options => options with { SweepInterval = s_hour });
+            await using CoordinationInstance indexed = StartWithClock(cluster);
             await cluster.PassAsync(TimeSpan.FromSeconds(10));
             await using (CoordinationInstance other = cluster.Start(options => options with { SweepInterval = s_hour }))
             {
@@ -210,6 +211,60 @@ public sealed class QueueIndexTests
             await cluster.PassAsync(isBusy ? TimeSpan.FromSeconds(2) : TimeSpan.FromMinutes(10));
 
             Assert.Equal(withIndex - 1, cluster.WatchCount);
+        });
+
+    [Fact]
+    public Task Group_continues_after_an_acknowledgement_at_the_instance_with_the_index() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe indexed, QueueRecipe other) = (cluster.Start().Queues, cluster.Start().Queues);
+            await BlockGroupsAsync(cluster, other, Outage.HungConsumers, groups: 1);
+            await OpenIndexAsync(indexed, other);
+            await EnqueueAsync(other, [Message(1, "a"), Message(2, "a")]);
+            LeasedMessage first = Assert.Single(await DequeueAsync(indexed));
+
+            Assert.Empty(await indexed.AckAsync("q", [first.LeaseId], default));
+
+            Assert.Equal([2], await NumbersAsync(indexed));
+        });
+
+    [Fact]
+    public Task Released_message_that_blocks_its_group_is_not_held_back_by_an_earlier_redriven_one() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe indexed, QueueRecipe other) = (cluster.Start().Queues, cluster.Start().Queues);
+            await BlockGroupsAsync(cluster, other, Outage.HungConsumers, groups: 1);
+            await OpenIndexAsync(indexed, other);
+            await EnqueueAsync(other, [Message(1, "a"), Message(2, "a")]);
+            Assert.Empty(await other.NackAsync("q", await LeaseAsync(other), null, default, outcome: DeliveryEnd.Rejected));
+            Assert.Empty(await other.NackAsync("q", await LeaseAsync(other), null, default, outcome: DeliveryEnd.Released));
+
+            Assert.Equal(1, await other.Messages.RedriveAsync("q", null, null, default));
+
+            Assert.Equal([2], await NumbersAsync(indexed));
+        });
+
+    [Fact]
+    public Task Indexed_message_that_has_expired_but_cannot_be_deleted_does_not_hold_back_its_group() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe indexed, QueueRecipe other) = (cluster.Start().Queues, cluster.Start().Queues);
+            await BlockGroupsAsync(cluster, other, Outage.HungConsumers, groups: 1);
+            await OpenIndexAsync(indexed, other);
+            await EnqueueAsync(
+                other,
+                [Message(1, "a") with { Priority = 1 }, Message(2, "a") with { TimeToLive = TimeSpan.FromSeconds(1) }, Message(3, "a")]
+            );
+            LeasedMessage first = Assert.Single(await DequeueAsync(indexed));
+            await cluster.Observer.AllowOnlyAsync(
+                (await TreeAsync(cluster)).Segment(QueueFolder.Messages, new SegmentName(0, 0)),
+                Permissions.All & ~Permissions.Delete
+            );
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
+
+            Assert.Empty(await indexed.AckAsync("q", [first.LeaseId], default));
+
+            Assert.Equal([3], await NumbersAsync(indexed));
         });
 
     /// <summary>Counts the bytes from ZooKeeper at two new instances after their first deliveries, and again after a reconnect.</summary>
